@@ -28,7 +28,7 @@ public:
         constexpr std::array events{&Day::sell_card,   &Day::sell_card,   &Day::sell_book,    &Day::sell_book,
                                     &Day::void_sale,   &Day::void_sale,   &Day::mistake,      &Day::let_lapse,
                                     &Day::fail_refund, &Day::give_credit, &Day::pay_card_out, &Day::spend,
-                                    &Day::close};
+                                    &Day::close,       &Day::change_mind};
         for (int i = 0; i < 20; ++i) {
             till_ = random_.below(drawers_.size());
             holder_ = random_.below(cards_.size());
@@ -116,6 +116,35 @@ private:
         clerk().remove(path + "/payment").expect(200);
         clerk().post(path + "/cancellation").expect(200);
         happened("undone payment");
+    }
+
+    /// A customer pays for an order, perhaps gets a lower price, and cancels. The clerk may undo that once.
+    void change_mind() {
+        place(R"({"payment": "later", "lines": [{"item": 1}]})");
+        const std::int64_t from_card = random_.below(2) == 0 ? std::min(card(), price) : 0;
+        if (from_card > 0)
+            clerk()
+                .post(path + "/payment", filled(R"({"method": "gift_card", "code": $})", code()))
+                .expect(200);
+        std::int64_t cash = price - from_card;
+        if (cash > 0) clerk().post(path + "/payment", R"({"method": "cash"})").expect(200);
+        const auto give_back = [&](std::int64_t sum) {
+            const std::string refund = filled(R"({"lines": [], "refund": $, "method": "cash"})", sum);
+            if (sum > 0) clerk().post(path + "/returns", refund).expect(201);
+            cash -= sum;
+        };
+        if (cash > 0 && random_.below(2) == 0) {
+            const std::int64_t off = amount(cash);
+            clerk().post(path + "/adjustments", filled(R"({"item": 1, "amount": $})", -off)).expect(201);
+            give_back(off);
+        }
+        if (random_.below(2) == 0) {
+            clerk().post(path + "/cancellation").expect(200);
+            clerk().post(path + "/undo").expect(200);
+        }
+        clerk().post(path + "/cancellation").expect(200);
+        give_back(cash);
+        happened("cancelled after its payment");
     }
 
     std::string cart_with_card(const char* payment) const {
@@ -211,11 +240,22 @@ private:
         return shop.staff.post("/v1/gift-card-lookups", filled(R"({"code": $})", code()));
     }
 
+    /// Every book has 7 % tax, so the taxed amount is all that was taken for books and not given back.
+    static void check_tax(const Json& till) {
+        const auto sum = [&](const char* rows, const char* column) {
+            std::int64_t all = 0;
+            for (const Json& row : till.at(rows).as_array())
+                all += row.at(column).as_int64();
+            return all;
+        };
+        REQUIRE(sum("tax", "gross") == sum("methods", "takings") - sum("methods", "refunds"));
+    }
+
     void compare() {
         shop.settle();
         const auto kept = std::pair(till_, holder_);
         for (till_ = 0; till_ < drawers_.size(); ++till_)
-            shop.staff.get(till_path()).expect(200, filled(R"({"expected": $})", drawer()));
+            check_tax(shop.staff.get(till_path()).expect(200, filled(R"({"expected": $})", drawer())).json());
         for (holder_ = 0; holder_ < cards_.size(); ++holder_) {
             const Answer found = look_up();
             REQUIRE((found.status() == 404 ? 0 : found.number("/balance")) == card());
@@ -254,7 +294,7 @@ TEST_CASE("the shop agrees with real drawers and gift cards in random stories", 
     if (stories < usual_stories) return;
     for (const char* event :
          {"refused card", "void", "void of a spent card", "undone payment", "lapsed checkout", "lapsed order",
-          "failed refund", "store credit", "closing"}) {
+          "failed refund", "store credit", "closing", "cancelled after its payment"}) {
         INFO(event);
         CHECK(counts[event] > 0);
     }

@@ -31,6 +31,9 @@ struct Share {
 
 /// One share for each of the order's rates.
 std::vector<Share> by_rate(const OrderView& order, Basis basis);
+/// Like by_rate() with Basis::paid, but money that is owed after a cancellation or a lower price keeps its
+/// rate until it is refunded. So the shares change when money moves, as a till needs them.
+std::vector<Share> held_by_rate(const OrderView& order);
 /// One share for each line, and a last one for the shipping.
 std::vector<Share> by_line(const OrderView& order, Basis basis);
 /// Only `copies` and `tax`, with Basis::paid, for an order with an account. The methods share the tax in the

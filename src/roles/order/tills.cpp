@@ -68,7 +68,7 @@ void add_tenders(Till& till, const shop::Entry& entry) {
 }
 
 void add_tax(Till& till, const shop::OrderView& order, std::int64_t sign) {
-    for (const shop::Share& share : shop::by_rate(order, shop::Basis::paid)) {
+    for (const shop::Share& share : shop::held_by_rate(order)) {
         if (share.rate.empty()) continue;
         shop::InvoiceTax& row = row_for(till.tax, &shop::InvoiceTax::rate, share.rate);
         add_money(row.gross, sign * share.gross);

@@ -228,6 +228,19 @@ std::vector<Share> by_rate(const OrderView& order, Basis basis) {
     return shares;
 }
 
+std::vector<Share> held_by_rate(const OrderView& order) {
+    Charges amounts = amounts_on(order, Basis::paid);
+    const auto fill_up_to = [&](const Charges& prices) {
+        amounts = plus(amounts, part_of(order.refundable() - sum_of(amounts), beyond(prices, amounts)));
+    };
+    if (order.has_account() && order.refundable() > sum_of(amounts)) {
+        if (order.is_cancelled()) fill_up_to(agreed_prices(order, purposes_of(order)));
+        fill_up_to(prices_of_rest(order));
+        if (order.is_cancelled()) fill_up_to(ordered_prices(order));
+    }
+    return shares_of(order, amounts, Basis::paid);
+}
+
 std::vector<Share> by_line(const OrderView& order, Basis basis) {
     const Charges amounts = amounts_on(order, basis);
     Charges taxes(amounts.size()), weights(amounts.size());

@@ -74,6 +74,30 @@ TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never chang
     send("/v1/tills/" + std::string(41, 'x') + "/closings", R"({"counted": 1})").expect(400);
 }
 
+TEST_CASE_METHOD(Till, "the tax of a closing follows the money of a changed order", "[api][till]") {
+    const auto closes_with = [&](const std::string& tax, Where where = Where::current()) {
+        send("/v1/tills/main/closings", R"({"counted": 0})").expect(201, R"({"tax": )" + tax + "}", where);
+    };
+    const auto refund = [&](std::int64_t amount) {
+        post("returns", filled(R"({"lines": [], "refund": $})", amount)).expect(201);
+    };
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    post("payment", R"({"method": "cash"})").expect(200);
+    closes_with(
+        R"([{"rate": "19", "gross": 1190, "amount": 190}, {"rate": "7", "gross": 1070, "amount": 70}])");
+
+    post("adjustments", R"({"item": 1, "amount": -107})").expect(201);
+    closes_with("[]");
+    refund(107);
+    closes_with(R"([{"rate": "7", "gross": -107, "amount": -7}])");
+
+    post("cancellation").expect(200);
+    closes_with("[]");
+    refund(963 + 1190);
+    closes_with(
+        R"([{"rate": "19", "gross": -1190, "amount": -190}, {"rate": "7", "gross": -963, "amount": -63}])");
+}
+
 TEST_CASE_METHOD(Till, "the report by book counts a few sales, and a rush of them", "[api][till]") {
     std::int64_t sold = 0;
     for (const int sales : {1, 2, 120, 1}) {
