@@ -33,6 +33,9 @@ class GiftCards(counter_test.AtTheCounter):
         code, = office.run('return JSON.stringify({...sessionStorage}).match(/\\b[A-Z0-9]{16}\\b/g)')
         office.click('a.button[href*="print="]')
         self.paper('card-paper', '50.00', code[:4])
+        office.open(f'/office?order={first}&action=undo')
+        office.find('.action .notice', 'together: Cash €70.00.')
+        office.find('.action .notice', f'{code[-4:]} loses €50.00.')
 
         self.open_counter()
         office.scan(isbn(1), code)
@@ -49,7 +52,8 @@ class GiftCards(counter_test.AtTheCounter):
         office.fill(name='Rita Reader', email='rita@mail.example')
         office.click('label:has([name=delivery][value=pickup])')
         office.click('[name=has_gift_card]')
-        office.fill(gift_card=code.lower() + '\n')
+        office.fill(gift_card=code.lower())
+        office.click('.confirm button:not(:disabled)', '€47.50')     # only applies the typed card
         office.find('main', '€17.50')
         office.look('card-online')
         office.click('.confirm button:not([aria-disabled=true]):not(:disabled)')
@@ -70,6 +74,10 @@ class GiftCards(counter_test.AtTheCounter):
 
         office.open('/office?till')
         office.find('.counts', '€220.00')
+        office.fill(counted='2180')
+        office.click('form .main', 'Close the till')
+        office.find('.asking', '€2,180.00, but €220.00 is expected')
+        office.click('.asking button', 'No')
         self.close_till('2.00', counted='218', left='150')
         self.look('till')
         office.click('.notice a')
@@ -101,6 +109,20 @@ class GiftCards(counter_test.AtTheCounter):
         office.click('button', 'Switch to that sale')
         self.total('25.00')
         office.find('.notice', 'Kim')
+
+    def test_the_order_button_is_binding_when_a_card_pays_everything(self) -> None:
+        office, code = self.office, 'WXYZWXYZWXYZ5555'
+        item = self.add('Ulysses', 900)
+        self.ask('POST', '/v1/gift-cards', {'code': code, 'amount': 900})
+        office.open(f'/?book={item}')
+        office.click('.actions .button', 'Add to cart')
+        office.click('.actions a', 'Go to the cart')
+        office.click('.summary a', 'Go to checkout')
+        office.click('label:has([name=delivery][value=pickup])')
+        office.click('[name=has_gift_card]')
+        office.fill(gift_card=code + '\n')
+        office.find('.confirm button', 'Order with obligation to pay €9.00 by gift card')
+        office.find('.option', 'your gift card pays for everything')
 
 
 if __name__ == '__main__':

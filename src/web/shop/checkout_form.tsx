@@ -138,14 +138,15 @@ function Address(part: Part) {
     );
 }
 
-function Methods({filled, offered}: Part) {
+/** `is_covered`: a gift card pays the whole total. */
+function Methods({filled, offered, is_covered}: Part & {is_covered: boolean}) {
     const by_transfer = Boolean(offered.bank_details?.length);
     const later = filled.country === '' ? (by_transfer ? t.collection_or_transfer : t.on_collection) : by_transfer ? t.by_transfer : t.pay_later;
     return (
         <div class="card options">
             {payments_for(offered, filled.country).map(method => method === 'stripe'
-                ? <Option key={method} field="payment" value={method} filled={filled} title={t.pay_online} aside={offered.test_mode && <span class="pill warn">{t.test}</span>}>{t.about_online}</Option>
-                : <Option key={method} field="payment" value={method} filled={filled} title={later}>{t.about_later}</Option>)}
+                ? <Option key={method} field="payment" value={method} filled={filled} title={t.pay_online} aside={offered.test_mode && <span class="pill warn">{t.test}</span>}>{is_covered ? t.gift_card.pays_all : t.about_online}</Option>
+                : <Option key={method} field="payment" value={method} filled={filled} title={later}>{is_covered ? t.gift_card.pays_all : t.about_later}</Option>)}
         </div>
     );
 }
@@ -210,6 +211,14 @@ function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, card, filled.code])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
+/** Presses "Use" for a discount code and a gift card that are only typed. Returns whether there was one. */
+function apply_typed_codes(): boolean {
+    const typed = [...document.querySelectorAll<HTMLInputElement>('#code, #gift_card')].filter(field => field.value.trim() !== '');
+    for (const field of typed) field.parentElement!.querySelector('button')!.click();
+    typed[0]?.focus();
+    return typed.length > 0;
+}
+
 function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const pending = attempt.use();
     const typed = form.use();
@@ -230,11 +239,14 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const part = {filled, offered, checked};
     const submit = () => {
         const wrong = fields_of(filled).find(field => mistake_in(field, filled));
+        const had_codes = apply_typed_codes(); // the customer must see the new total before ordering
         setChecked(true);
         if (wrong) document.getElementById(wrong)!.focus();
-        else if (quote) place_order(filled, quote);
+        else if (quote && !had_codes) place_order(filled, quote);
     };
     const due = quote?.due ?? quote?.total, total = due && !lacks_tax ? price(due) : undefined;
+    const is_covered = due === 0 && quote!.total > 0 && !lacks_tax;
+    const binding_text = is_covered ? t.gift_card.order(price(quote!.total)) : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now;
     return (
         <div class="checkout wide">
             {/* Without a submit button, Enter in a field does not order. */}
@@ -249,7 +261,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                     <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} quote={is_current ? quote : undefined} /></fieldset>
                     {filled.country !== '' && <Address {...part} />}
                     <Billing {...part} />
-                    <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
+                    <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} is_covered={is_covered} /></fieldset>
                     <CodeEntry />
                     <GiftCardEntry code={filled.gift_card} change={code => change('gift_card', code)} />
                     <div class="entries"><TextField field="note" {...part} /></div>
@@ -269,7 +281,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 {filled.payment === 'stripe' && <TestMark />}
                 <LegalLinks />
                 <BindingButton disabled={!(is_current || lacks_state) || paused || cannot_sell} press={submit}>
-                    {pending ? t.ordering : !offers_withdrawal() ? [t.place_order, total].filter(Boolean).join(' · ') : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
+                    {pending ? t.ordering : !offers_withdrawal() ? [t.place_order, total].filter(Boolean).join(' · ') : binding_text}
                 </BindingButton>
             </div>
         </div>

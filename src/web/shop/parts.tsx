@@ -112,30 +112,31 @@ interface Amounts extends Currency {
 export function Bill(amounts: Amounts) {
     const {lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false} = amounts;
     const price = prices_in(amounts), reduced = amounts.reduced_total, added = added_tax(amounts, t.tax), card = amounts.gift_card;
+    const saved = amounts.code ? saving_of(lines) : 0; // has its own row, so the lines and the subtotal show list prices
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
             <ul>
                 {lines.map(({item, title, variant, cost, list_cost = cost, quantity, waiting, arrives, returned = 0}, at) => {
-                    const seen = before.find(line => line.item === item), former = seen?.cost ?? list_cost;
+                    const seen = before.find(line => line.item === item), former = seen?.cost ?? list_cost, each = saved > 0 ? Math.max(list_cost, cost) : cost;
                     const draw = (book?: Book) => (
                         <li>
                             <Cover id={item} title={title} cover={book?.cover} />
                             <div>
                                 <p dir="auto">{full_title({title, variant: variant ?? seen?.variant})}</p>
-                                <p class="soft small number">{quantity} × {price(cost)}{list_cost > cost && <> <s>{price(list_cost)}</s></>}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
+                                <p class="soft small number">{quantity} × {price(each)}{list_cost > each && <> <s>{price(list_cost)}</s></>}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
                                 {status !== 'cancelled' && <Arrival quantity={quantity - returned} waiting={waiting} arrives={arrives} published={status === 'completed' ? '' : book?.published} />}
                                 {former !== list_cost && <p class="stock low number">{t.former_price(price(former))}</p>}
                             </div>
-                            <span class="number">{price(quantity * cost)}</span>
+                            <span class="number">{price(quantity * each)}</span>
                         </li>
                     );
                     return <WithBook key={`${item} ${at}`} item={item} draw={draw} />;
                 })}
             </ul>
             <dl aria-live="polite">
-                {(delivery || amounts.is_subtotal) && row(t.subtotal, price(total - shipping - (added?.amount ?? 0)))}
-                {amounts.code && row(t.code.saves(amounts.code), price(saving_of(lines)), 'soft small')}
+                {(delivery || amounts.is_subtotal) && row(t.subtotal, price(total + saved - shipping - (added?.amount ?? 0)))}
+                {amounts.code && row(t.code.saves(amounts.code), price(-saved || 0))}
                 {delivery && row(amounts.delivery_label ?? delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {!amounts.is_subtotal && [added && row(added.label, price(added.amount)), row(t.total, price(total), 'sum')]}
                 {reduced === undefined && !added && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}

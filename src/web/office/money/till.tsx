@@ -5,12 +5,13 @@ import type {Till, TillClosing} from '../../common/api';
 import {Notice} from '../../common/parts';
 import type {Options} from '../../common/request';
 import {link} from '../../common/route';
-import {price} from '../../common/settings';
+import {decimals, price} from '../../common/settings';
 import {Papers, read_page} from '../orders/papers';
 import {act, forget_result, useAction} from '../base/actions';
 import {parse_price} from '../base/numbers';
 import {Choice, Trouble, method_label, useFresh} from '../base/order_parts';
 import {Field, More, PageHead, Switch} from '../base/parts';
+import {ask} from '../base/questions';
 import {staff_request, till} from '../base/session';
 import {time_text} from '../base/shop';
 import {t} from '../base/texts';
@@ -18,6 +19,8 @@ import {MoneyForm, useMoney} from './money_form';
 import {Download, Figure, report_ms} from './reports';
 
 const words = t.till;
+/** A closing asks first if its difference exceeds both this amount and the expected cash. */
+const plausible_difference = 100 * 10 ** decimals;
 const path_of = (name: string): string => `v1/tills/${encodeURIComponent(name)}`;
 const read_slowly = <T, >(path: string, options: Options): Promise<T> => staff_request<T>(path, {...options, timeout_ms: report_ms});
 
@@ -64,7 +67,11 @@ function Closing({name, now}: {name: string; now?: Till}): JSX.Element {
     const problem = typed.trim() === '' ? undefined : left === undefined ? counted.unreadable(typed) : left > (counted.amount ?? Infinity) ? words.too_much_left : undefined;
     const difference = now?.open && counted.amount !== undefined ? counted.amount - now.expected : undefined;
     const made = useAction('till closing').result?.answer as TillClosing | undefined;
-    const send = (): void => { if (!problem) act('till closing', {name, method: 'POST', path: `${path_of(name)}/closings`, body: {counted: counted.amount, left}, expected: 'closing'}); };
+    const send = async (): Promise<void> => {
+        const is_unlikely = difference !== undefined && Math.abs(difference) > Math.max(now!.expected, plausible_difference);
+        if (problem || (is_unlikely && !await ask([words.unlikely(price(counted.amount!), price(now!.expected))]))) return;
+        act('till closing', {name, method: 'POST', path: `${path_of(name)}/closings`, body: {counted: counted.amount, left}, expected: 'closing'});
+    };
     const done = made && (
         <>
             <p><strong>{words.closed(made.closing)}</strong> {made.difference !== undefined && `${words.difference} ${price(made.difference)}`}</p>

@@ -8,7 +8,7 @@ import {full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {prices_in, rate_text} from '../../common/settings';
 import type {Action} from '../base/actions';
-import {is_code, new_code, plain_code} from '../base/gift_cards';
+import {card_name, is_code, new_code, plain_code} from '../base/gift_cards';
 import {count_text, parse_isbn, parse_price, price_text} from '../base/numbers';
 import order_routes from './order_actions.json';
 import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, staff_methods, sum, useChecked} from '../base/order_parts';
@@ -340,10 +340,25 @@ function UndoRefund({order, send, ...rest}: FormProps) {
 export const undoing_of = (step: string | undefined, collected: boolean, {at_counter}: Order) =>
     (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step !== 'shipment' ? step ?? '' : at_counter ? 'sale' : collected ? 'hand_over' : step];
 
+/** The order's total lacks the gift cards that its sale sold, so the page names all money to give back. */
+function VoidedCards({order}: {order: Order}) {
+    const price = prices_in(order), paid = [...order.payments ?? [], ...order.gift_card_payments ?? []].filter(({card}) => !card);
+    const by_method = [...new Set(paid.map(({method}) => method))].map(method =>
+        `${method_label(method ?? '')} ${price(sum(paid.map(one => one.method === method ? one.amount ?? 0 : 0)))}`);
+    return (
+        <Notice kind="warn">
+            <p><strong>{texts.void_give_back(by_method.join(', '))}</strong></p>
+            {order.gift_cards?.map(card => <p key={card.card}>{texts.void_card(card_name(card), price(card.amount))}</p>)}
+        </Notice>
+    );
+}
+
 function Undo({order, collected, send, ...rest}: FormProps) {
+    const is_void = order.at_counter && order.undoes === 'shipment';
     return (
         <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected, order)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
-            <p>{order.at_counter && order.undoes === 'shipment' ? texts.void_hint : `${texts.undo_hint} ${texts.undo_step}`}</p>
+            <p>{is_void ? texts.void_hint : `${texts.undo_hint} ${texts.undo_step}`}</p>
+            {is_void && Boolean(order.gift_cards?.length) && <VoidedCards order={order} />}
             {(order.undoes === 'return' || order.undoes === 'cancellation') && <p>{texts.undo_copies}</p>}
         </Confirm>
     );
