@@ -122,7 +122,7 @@ JournalPage Journal::entries_after(EntryNumber after, const std::vector<base::Ro
     };
 
     for (const base::Row& row : stored) {
-        const record::RowReader reader({"confirmed_entries", record::columns_of<PageRow>}, row);
+        record::RowReader reader({"confirmed_entries", record::columns_of<PageRow>}, row);
         JournalPage part = record::decode<JournalPage>(reader.record<PageRow>().page).value();
         part.drop_until(after);
         if (page.entries.empty()) page.after = end = part.after;
