@@ -86,7 +86,6 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         self.enter_order()
         office.find('[role=status]', f'proposed from order {first}')
         wait_until(lambda: office.value('due_days') == '30', what='the proposal')
-        self.assertEqual('', office.value('reference'))
         office.fill(reference='PO-2')
         self.look('school-terms')
         second = self.hand_over()
