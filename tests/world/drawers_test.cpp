@@ -138,12 +138,14 @@ private:
             clerk().post(path + "/adjustments", filled(R"({"item": 1, "amount": $})", -off)).expect(201);
             give_back(off);
         }
+        const bool refunds_later = random_.below(2) == 0;
+        const std::string cancellation = refunds_later ? R"({"refund": "later"})" : "{}";
         if (random_.below(2) == 0) {
-            clerk().post(path + "/cancellation").expect(200);
+            clerk().post(path + "/cancellation", cancellation).expect(200);
             clerk().post(path + "/undo").expect(200);
         }
-        clerk().post(path + "/cancellation").expect(200);
-        give_back(cash);
+        clerk().post(path + "/cancellation", cancellation).expect(200);
+        if (refunds_later) give_back(cash);
         happened("cancelled after its payment");
     }
 

@@ -91,7 +91,7 @@ TEST_CASE_METHOD(Till, "the tax of a closing follows the money of a changed orde
     refund(107);
     closes_with(R"([{"rate": "7", "gross": -107, "amount": -7}])");
 
-    post("cancellation").expect(200);
+    post("cancellation", R"({"refund": "later"})").expect(200);
     closes_with("[]");
     refund(963 + 1190);
     closes_with(
