@@ -118,8 +118,18 @@ private:
         happened("undone payment");
     }
 
-    /// A customer pays for an order, perhaps gets a lower price, and cancels. The clerk may undo that once.
+    /// A customer pays for an order, perhaps gets a lower price, and cancels. The clerk may undo that once,
+    /// and may correct the tax class. In the end, the order has left no tax in the till.
     void change_mind() {
+        const auto tax_in_till = [&]() -> Json {
+            return shop.staff.get(till_path()).expect(200).json().at("tax");
+        };
+        const auto perhaps_correct_tax = [&](const char* tax_class) {
+            if (random_.below(2) == 0) return;
+            post("tax-class", filled(R"({"item": 1, "tax_class": $})", tax_class)).expect(200);
+            happened("corrected tax");
+        };
+        const Json tax_before = tax_in_till();
         place(R"({"payment": "later", "lines": [{"item": 1}]})");
         const std::int64_t from_card = random_.below(2) == 0 ? std::min(card(), price) : 0;
         if (from_card > 0)
@@ -128,6 +138,7 @@ private:
                 .expect(200);
         std::int64_t cash = price - from_card;
         if (cash > 0) clerk().post(path + "/payment", R"({"method": "cash"})").expect(200);
+        perhaps_correct_tax("goods");
         const auto give_back = [&](std::int64_t sum) {
             const std::string refund = filled(R"({"lines": [], "refund": $, "method": "cash"})", sum);
             if (sum > 0) clerk().post(path + "/returns", refund).expect(201);
@@ -138,6 +149,7 @@ private:
             clerk().post(path + "/adjustments", filled(R"({"item": 1, "amount": $})", -off)).expect(201);
             give_back(off);
         }
+        if (random_.below(2) == 0) perhaps_correct_tax("books");
         const bool refunds_later = random_.below(2) == 0;
         const std::string cancellation = refunds_later ? R"({"refund": "later"})" : "{}";
         if (random_.below(2) == 0) {
@@ -146,6 +158,8 @@ private:
         }
         clerk().post(path + "/cancellation", cancellation).expect(200);
         if (refunds_later) give_back(cash);
+        shop.settle();
+        REQUIRE(tax_in_till() == tax_before);
         happened("cancelled after its payment");
     }
 
@@ -296,7 +310,7 @@ TEST_CASE("the shop agrees with real drawers and gift cards in random stories", 
     if (stories < usual_stories) return;
     for (const char* event :
          {"refused card", "void", "void of a spent card", "undone payment", "lapsed checkout", "lapsed order",
-          "failed refund", "store credit", "closing", "cancelled after its payment"}) {
+          "failed refund", "store credit", "closing", "cancelled after its payment", "corrected tax"}) {
         INFO(event);
         CHECK(counts[event] > 0);
     }

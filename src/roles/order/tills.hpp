@@ -15,6 +15,7 @@ inline constexpr const char* till_schema = R"(
     BEGIN;
     CREATE TABLE IF NOT EXISTS tills(name PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS closings(entry INTEGER PRIMARY KEY, name, closing, value, UNIQUE(name, closing));
+    CREATE TABLE IF NOT EXISTS till_shares(number INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS cards(card INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS card_events(card, entry, value, PRIMARY KEY(card, entry)) WITHOUT ROWID;
     COMMIT)";

@@ -98,6 +98,99 @@ TEST_CASE_METHOD(Till, "the tax of a closing follows the money of a changed orde
         R"([{"rate": "19", "gross": -1190, "amount": -190}, {"rate": "7", "gross": -963, "amount": -63}])");
 }
 
+TEST_CASE_METHOD(Till, "a corrected tax goes to the open period of the till that took the money",
+                 "[api][till]") {
+    const auto at_front = [&] { return shop.staff.with("Bookstore-Till", "front").new_key(); };
+    const auto closes_with = [&](const std::string& tax, Where where = Where::current()) {
+        send("/v1/tills/front/closings", R"({"counted": 0})").expect(201, R"({"tax": )" + tax + "}", where);
+    };
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    at_front().post(path + "/payment", R"({"method": "cash"})").expect(200);
+    closes_with(
+        R"([{"rate": "19", "gross": 1190, "amount": 190}, {"rate": "7", "gross": 1070, "amount": 70}])");
+
+    post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+    closes_with(
+        R"([{"rate": "19", "gross": -1190, "amount": -190}, {"rate": "7", "gross": 1190, "amount": 78}])");
+    shop.staff.get("/v1/tills/main").expect(200, R"({"tax": []})");
+
+    at_front().post(path + "/cancellation", "{}").expect(200, R"({"refunded": 2260})");
+    closes_with(R"([{"rate": "7", "gross": -2260, "amount": -148}])");
+}
+
+TEST_CASE_METHOD(Till, "a till gets only its own part of a corrected tax", "[api][till]") {
+    const auto order_with_card = [&](std::int64_t amount, const std::string& lines) {
+        issue(amount).expect(201);
+        place(filled(R"({"payment": "later", "delivery": "pickup", "gift_card": $, "lines": )", code) +
+              lines + "}");
+    };
+    const auto has_tax = [&](const std::string& tax, Where where = Where::current()) {
+        shop.staff.get("/v1/tills/main").expect(200, R"({"tax": )" + tax + "}", where);
+    };
+    SECTION("it has nothing of the order") {
+        order_with_card(1070, R"([{"item": 1}])");
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+        has_tax("[]");
+    }
+    SECTION("it has a part, and pays that back") {
+        order_with_card(470, R"([{"item": 1}])");
+        post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+        has_tax(R"([{"rate": "19", "gross": 600, "amount": 96}])");
+        post("cancellation", "{}").expect(200);
+        has_tax("[]");
+    }
+    SECTION("a refund of its half leaves no cent from rounding") {
+        order_with_card(535, R"([{"item": 1}])");
+        post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+        post("cancellation", "{}").expect(200);
+        has_tax("[]");
+    }
+    SECTION("it also has an overpayment") {
+        order_with_card(535, R"([{"item": 1}])");
+        post("payment", R"({"method": "cash", "amount": 1605})").expect(200, R"({"balance": -1070})");
+        has_tax(R"([{"rate": "7", "gross": 535, "amount": 35}])");
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+        has_tax(R"([{"rate": "19", "gross": 535}])");
+    }
+    SECTION("a higher tax on top takes a part of its overpayment") {
+        shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+        shop.staff.patch("/v1/books/1", R"({"cost": 1000})").expect(200);
+        order_with_card(535, R"([{"item": 1}])");
+        post("payment", R"({"method": "cash", "amount": 735})").expect(200, R"({"balance": -200})");
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200, R"({"balance": -80})");
+        has_tax(R"([{"rate": "19", "gross": 655, "amount": 105}])");
+    }
+    SECTION("it refunds one line for exactly what it has taken") {
+        order_with_card(1190, R"([{"item": 1}, {"item": 2}])");
+        post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
+        send("/v1/tills/main/closings", R"({"counted": 0})").expect(201);
+        post("returns", R"({"lines": [{"item": 1}], "refund": 1070, "method": "cash"})").expect(201);
+        has_tax(R"([{"rate": "7", "gross": -1070, "amount": -70}])");
+    }
+    SECTION("it has refunded the other line") {
+        order_with_card(1130, R"([{"item": 1}, {"item": 2}])");
+        post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
+        post("returns", R"({"lines": [{"item": 1}], "refund": 1070, "method": "cash"})").expect(201);
+        has_tax(R"([{"rate": "19", "gross": 595}, {"rate": "7", "gross": -535}])");
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        has_tax(R"([{"rate": "7", "gross": 60, "amount": 4}])");
+    }
+}
+
+TEST_CASE_METHOD(Till, "a refunded deposit leaves no tax, although a price was lowered", "[api][till]") {
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    post("payment", R"({"method": "cash", "amount": 1130})").expect(200);
+    post("adjustments", R"({"item": 1, "amount": -535})").expect(201);
+    // The deposit is now divided as 535 is to 1190.
+    shop.staff.get("/v1/tills/main")
+        .expect(200, R"({"tax": [{"rate": "19", "gross": 780}, {"rate": "7", "gross": 350}]})");
+    post("cancellation", R"({"refund": "later"})").expect(200);
+    post("returns", R"({"lines": [], "refund": 1130})").expect(201);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0, "tax": []})");
+}
+
 TEST_CASE_METHOD(Till, "the report by book counts a few sales, and a rush of them", "[api][till]") {
     std::int64_t sold = 0;
     for (const int sales : {1, 2, 120, 1}) {
