@@ -146,8 +146,10 @@ void BookSet::queue(const shop::StoredBook& book, bool adds) {
 }
 
 bool BookSet::update_text(std::size_t changes_max) const {
-    for (; changes_max > 0 && !queued_.empty(); --changes_max) {
+    constexpr std::size_t usual_text_bytes = 128;
+    for (std::size_t done = 0; done < changes_max && !queued_.empty();) {
         const TextChange& change = queued_.front();
+        done += 1 + change.text.size() / usual_text_bytes;
         change.adds ? text_.add(change.id, change.text) : text_.remove(change.id, change.text);
         queued_.pop_front();
     }
@@ -155,7 +157,7 @@ bool BookSet::update_text(std::size_t changes_max) const {
 }
 
 const storage::TextIndex& BookSet::text() const {
-    update_text(queued_.size());
+    update_text(SIZE_MAX);
     return text_;
 }
 

@@ -44,7 +44,8 @@ public:
     void change_cost(const shop::StoredBook& book, std::int64_t former);
 
     /// Applies at most `changes_max` queued changes to the text index, and returns whether more are queued.
-    /// add() and remove() only queue them, because a batch of books would block the loop.
+    /// add() and remove() only queue them, because a batch of books would block the loop. A long text counts
+    /// as several changes.
     bool update_text(std::size_t changes_max) const;
     /// Finds ids by searched_text(). Applies all queued changes first.
     const storage::TextIndex& text() const;

@@ -202,6 +202,19 @@ TEST_CASE_METHOD(SearchTest, "at most 10,000 changes wait for the text index, an
     CHECK(all(page_query(Sort::id, "gull")).empty());
 }
 
+TEST_CASE_METHOD(SearchTest, "a step of the text index takes fewer long texts than short ones",
+                 "[roles][search]") {
+    add("gull");
+    open();
+    CHECK_FALSE(index_.update_text(1));
+    for (const char letter : {'a', 'b', 'c'}) // six changes, five of them long
+        edit(1, {"title"},
+             [letter](shop::BookEdit& book) { book.title = "heron " + std::string(200, letter); });
+    CHECK(index_.update_text(6));
+    CHECK(all(page_query(Sort::id, "heron")) == ItemNumbers{1});
+    CHECK_FALSE(index_.update_text(0));
+}
+
 TEST_CASE_METHOD(SearchTest, "while the index is built and books change, a page is right or refused",
                  "[roles][search]") {
     const unsigned seed = GENERATE(range(1u, 9u));
