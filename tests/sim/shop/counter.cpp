@@ -291,14 +291,25 @@ private:
                               members(R"({"/balance":0})"));
     }
 
-    /// The shop owes a withdrawn customer all of the bill, and nothing after the undoing.
-    awaitable<void> owe_return_by_mistake(std::string path, std::int64_t total) {
+    /// The shop owes a withdrawn customer all of the bill, and nothing after the undoing. Returns false if
+    /// the shop refuses the undo because it has lost the customer's data.
+    awaitable<bool> owe_return_by_mistake(std::string path, std::int64_t total) {
         till_.accounts["assets:cash"] += total;
         co_await change_order(path, "/payment", members(R"({"method":"cash"})"), 200,
                               members(R"({"/balance":0})"));
         co_await change_order(path, "/returns", members(R"({"refund":"later"})"), 201,
                               members(R"({"/balance":$})", -total));
-        co_await change_order(path, "/undo", members("{}"), 200, members(R"({"/balance":0})"));
+        const SentChange undone = co_await change(path + "/undo", members("{}"));
+        if (undone.status == 409 && context_.seen.may_lose_customers()) {
+            shows(undone, 409,
+                  members(R"({"/detail":"The customer is erased, so the step cannot be undone."})"));
+            ++till_.stock[item_];
+            co_await find_elsewhere(path, members(R"({"/balance":$})", -total));
+            co_return false;
+        }
+        shows(undone, 200, members(R"({"/balance":0})"));
+        co_await find_elsewhere(path, members(R"({"/balance":0})"));
+        co_return true;
     }
 
     /// A parcel leaves during a count, and its customer withdraws.
@@ -315,8 +326,10 @@ private:
         co_await count(version, false);
         co_await change_order(path, "/withdrawal", members("{}"), 201,
                               members(R"({"/flags":["withdrawn"],"/due":null})"));
-        if (one_in(context_.random, 2))
-            co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
+        if (one_in(context_.random, 2)) {
+            const bool is_undone = co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
+            if (!is_undone) co_return;
+        }
         co_await change_order(path, "/withdrawal/settlement", members("{}"), 200,
                               members(R"({"/flags/0":null})"));
     }
