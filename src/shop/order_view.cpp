@@ -558,7 +558,9 @@ Refusal Refused::refusal() const {
     case Reason::not_completed:
         return {409, "order-state", "Only a completed order can be returned. An open one can be cancelled."};
     case Reason::not_unpaid:
-        return {409, "order-state", "The order is paid or cancelled already; nothing was changed."};
+        return {409, "order-state",
+                "The order is paid or cancelled already; nothing was changed. A further payment needs its "
+                "amount."};
     case Reason::not_in_order:
         return {400, "not-in-order", "A line names an item that is not in the order; nothing was changed."};
     case Reason::too_many_copies:

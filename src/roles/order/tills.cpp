@@ -1,21 +1,12 @@
 #include "roles/order/tills.hpp"
 
+#include "roles/order/till_taxes.hpp"
+
 namespace bookstore::roles::order {
 namespace {
 
 namespace entry_type = shop::entry_type;
 using Postings = std::vector<shop::Posting>;
-
-void add_money(std::int64_t& sum, std::int64_t amount) {
-    sum = std::clamp(sum + amount, -value_max, value_max);
-}
-
-/// Returns the element of the sorted `rows` with this key, and inserts it if it is missing.
-template <typename Row>
-Row& row_for(std::vector<Row>& rows, std::string Row::* member, const std::string& key) {
-    const auto found = std::ranges::lower_bound(rows, key, {}, member);
-    return found != rows.end() && (*found).*member == key ? *found : *rows.insert(found, Row{key});
-}
 
 template <typename Row>
 void keep_latest(std::vector<Row>& rows, Row row) {
@@ -70,13 +61,8 @@ void add_tenders(Till& till, const shop::Entry& entry) {
             (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0));
 }
 
-// ---- Tax ----
-
-/// Money and its tax by rate, sorted by rate. The empty rate has the money without tax.
-using Taxes = std::vector<shop::InvoiceTax>;
-
-/// The part of an order's money that all tills together have counted. `name` is the first till that
-/// took or refunded money of the order; it gets the corrections.
+/// The part of an order's money that all tills together have counted. `name` is the first till that took or
+/// refunded some of it. That till gets the changes of tax that come without a till's money.
 struct TillShare {
     std::string name;
     Taxes taxes = {};
@@ -85,105 +71,17 @@ struct TillShare {
     }
 };
 
-void add_taxes(Taxes& sums, const Taxes& more, std::int64_t sign = 1) {
-    for (const shop::InvoiceTax& one : more) {
-        shop::InvoiceTax& row = row_for(sums, &shop::InvoiceTax::rate, one.rate);
-        add_money(row.gross, sign * one.gross);
-        add_money(row.amount, sign * one.amount);
-        row.net = row.gross - row.amount;
-    }
-    std::erase_if(sums, [](const shop::InvoiceTax& row) { return row.gross == 0 && row.amount == 0; });
-}
-
-std::int64_t gross_of(const Taxes& taxes) {
-    std::int64_t sum = 0;
-    for (const shop::InvoiceTax& row : taxes)
-        sum += row.gross;
-    return sum;
-}
-
-std::int64_t gross_at(const Taxes& taxes, const std::string& rate) {
-    const auto found = std::ranges::find(taxes, rate, &shop::InvoiceTax::rate);
-    return found == taxes.end() ? 0 : found->gross;
-}
-
-std::int64_t money_of(const shop::OrderView& order) {
-    return order.refundable() + order.kept_surplus();
-}
-
-Taxes taxes_of(const shop::OrderView& order) {
-    Taxes taxes;
-    for (const shop::Share& share : shop::held_by_rate(order))
-        add_taxes(taxes, {{.rate = share.rate, .amount = share.tax, .gross = share.gross}});
-    add_taxes(taxes, {{.rate = "", .gross = money_of(order) - gross_of(taxes)}});
-    return taxes;
-}
-
-Taxes change_of_taxes(const shop::OrderView& before, const shop::OrderView& after) {
-    Taxes change = taxes_of(after);
-    add_taxes(change, taxes_of(before), -1);
-    return change;
-}
-
-std::optional<TillShare> find_share(LedgerTables& tables, shop::OrderNumber order) {
-    return tables.find<TillShare>("SELECT value FROM till_shares WHERE number = ?", order);
-}
-
-/// Adds `change` to the till and to the tills' share of the order.
-void post_taxes(LedgerTables& tables, Till& till, shop::OrderNumber order, TillShare share,
-                const Taxes& change) {
-    add_taxes(till.tax, change);
+/// Stores the new share of the order, and adds the difference to the till.
+void change_share(LedgerTables& tables, Till& till, shop::OrderNumber order, const TillShare& former,
+                  const Taxes& taxes) {
+    add_taxes(till.tax, taxes);
+    add_taxes(till.tax, former.taxes, -1);
     std::erase_if(till.tax, [](const shop::InvoiceTax& row) { return row.rate.empty(); });
-    add_taxes(share.taxes, change);
-    tables.sql("REPLACE INTO till_shares VALUES(?, ?)", order, sealed(share)).run();
-}
-
-/// Posts the tax of a payment or a refund. Tills that have reversed all their money of an order keep none of
-/// its tax either, whatever corrections and rounding came in between.
-void count_taxes(LedgerTables& tables, Till& till, const shop::Entry& entry, const shop::OrderView& before,
-                 const shop::OrderView& after) {
-    const TillShare share = find_share(tables, after.number).value_or(TillShare{till.name});
-    Taxes change = change_of_taxes(before, after);
-    if (gross_of(share.taxes) + gross_of(change) == 0 &&
-        (is_undo(entry) || std::ranges::all_of(shop::charges_of(after), std::logical_not<>()))) {
-        change.clear();
-        add_taxes(change, share.taxes, -1);
-    }
-    post_taxes(tables, till, after.number, share, change);
-}
-
-/// Another tax class, a lower price or a kept overpayment can move money between rates without a payment.
-/// Posts that move in proportion to the tills' share of the money at the former rates.
-void correct_taxes(LedgerTables& tables, const shop::OrderView& before, const shop::OrderView& after) {
-    if (money_of(after) != money_of(before)) return;
-    const auto share = find_share(tables, after.number);
-    if (!share) return;
-    const auto scale = [](shop::InvoiceTax& row, std::int64_t part, std::int64_t whole) {
-        for (std::int64_t* money : {&row.gross, &row.amount})
-            *money = part <= 0
-                         ? 0
-                         : shop::apportion(*money, {part, std::max<std::int64_t>(whole - part, 0)}).front();
-    };
-    const Taxes held = taxes_of(before);
-    Taxes change = change_of_taxes(before, after);
-    const auto gains =
-        std::ranges::partition(change, [](const shop::InvoiceTax& row) { return row.gross < 0; });
-    std::int64_t moved = 0, own = 0;
-    for (shop::InvoiceTax& loss : std::ranges::subrange(change.begin(), gains.begin())) {
-        moved -= loss.gross;
-        scale(loss, gross_at(share->taxes, loss.rate), gross_at(held, loss.rate));
-        own -= loss.gross;
-    }
-    if (own == 0) return;
-    std::int64_t rest = own;
-    for (shop::InvoiceTax& gain : gains) {
-        scale(gain, own, moved);
-        rest -= gain.gross;
-    }
-    change.push_back({.rate = "", .gross = rest}); // rounding must not change the tills' money
-    Till till = find_till(tables, share->name);
-    post_taxes(tables, till, after.number, *share, change);
-    store_till(tables, till);
+    if (taxes.empty())
+        tables.sql("DELETE FROM till_shares WHERE number = ?", order).run();
+    else
+        tables.sql("REPLACE INTO till_shares VALUES(?, ?)", order, sealed(TillShare{former.name, taxes}))
+            .run();
 }
 
 std::int64_t discounts_of(const shop::OrderView& order) {
@@ -284,14 +182,26 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
         name_order(tables, entry, entry.checkout->gift_card->card);
     const bool voids =
         entry.type == entry_type::order_cancelled && entry.reason == shop::entry_reason::voided;
-    if (!places && !moves_money(entry)) correct_taxes(tables, before, after);
+    const auto share =
+        places ? std::nullopt
+               : tables.find<TillShare>("SELECT value FROM till_shares WHERE number = ?", after.number);
+    if (share && !moves_money(entry)) {
+        if (const Taxes taxes = share_after(share->taxes, before, after, TillMoney::stays);
+            taxes != share->taxes) {
+            Till first = find_till(tables, share->name);
+            change_share(tables, first, after.number, *share, taxes);
+            store_till(tables, first);
+        }
+    }
     if (!moves_money(entry) && !(after.at_counter && (places || voids))) return;
     Till till = till_of(tables, entry);
     add_tenders(till, entry);
     if (places) {
         add_money(till.discounts, discounts_of(after));
     } else if (moves_money(entry)) {
-        count_taxes(tables, till, entry, before, after);
+        const TillShare former = share.value_or(TillShare{till.name});
+        const TillMoney money = is_undo(entry) ? TillMoney::is_undone : TillMoney::moves;
+        change_share(tables, till, after.number, former, share_after(former.taxes, before, after, money));
     } else {
         const std::int64_t total = after.total - entry.gift_cards.value_or(shop::CardChange()).amount();
         add_money(till.discounts, -discounts_of(after));

@@ -169,6 +169,38 @@ TEST_CASE_METHOD(Till, "a till gets only its own part of a corrected tax", "[api
         post("returns", R"({"lines": [{"item": 1}], "refund": 1070, "method": "cash"})").expect(201);
         has_tax(R"([{"rate": "7", "gross": -1070, "amount": -70}])");
     }
+    SECTION("the lines come back one at a time") {
+        order_with_card(1130, R"([{"item": 1}, {"item": 2}])");
+        post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
+        post("shipment").expect(200);
+        post("returns", R"({"lines": [{"item": 2}], "refund": 1190})").expect(201);
+        post("returns", R"({"lines": [{"item": 1}], "refund": 1070})").expect(201, R"({"refunded": 2260})");
+        shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0})");
+        has_tax("[]");
+    }
+    SECTION("it pays back more than it has taken, after a lower tax on top") {
+        shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+        shop.staff.patch("/v1/books/2", R"({"cost": 10000})").expect(200);
+        order_with_card(5950, R"([{"item": 2}])");
+        post("payment", R"({"method": "bank"})").expect(200, R"({"balance": 0})");
+        post("returns", R"({"lines": [], "refund": 200, "method": "cash"})").expect(201);
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        post("cancellation", "{}").expect(200, R"({"refunded": 11900})");
+        const Json till = shop.staff.get("/v1/tills/main").expect(200, R"({"expected": -200})").json();
+        CHECK(std::ranges::all_of(till.at("tax").as_array(), [](const Json& row) {
+            return row.at("gross").as_int64() <= 0 && row.at("gross").as_int64() >= -200;
+        }));
+    }
+    SECTION("another till has taken and undone a payment") {
+        order_with_card(470, R"([{"item": 1}])");
+        const Client front = shop.staff.with("Bookstore-Till", "front");
+        front.post(path + "/payment", R"({"method": "cash"})").expect(200);
+        front.remove(path + "/payment").expect(200);
+        post("payment", R"({"method": "cash"})").expect(200);
+        post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+        has_tax(R"([{"rate": "19", "gross": 600, "amount": 96}])");
+        shop.staff.get("/v1/tills/front").expect(200, R"({"tax": []})");
+    }
     SECTION("it has refunded the other line") {
         order_with_card(1130, R"([{"item": 1}, {"item": 2}])");
         post("payment", R"({"method": "cash"})").expect(200, R"({"balance": 0})");
