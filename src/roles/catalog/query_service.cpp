@@ -216,7 +216,7 @@ QueryService::QueryService(const NodeContext& context, CatalogReplica& replica, 
 
 void QueryService::build_index() {
     const bool builds = !index_.is_built() && replica_.phase() == replication::Phase::serving;
-    if (builds && !index_.update_text(0)) { // first apply the changes that the last step has queued
+    if (builds && !index_.update_text(0)) { // waits until the queued changes are applied
         index_.build(replica_.state(), index_step_books);
         if (std::exchange(indexing_, !index_.is_built()) && !indexing_)
             base::log::info("the search index is built", {{"books", replica_.state().size()}});

@@ -58,7 +58,7 @@ void follow_correction(Taxes& share, const Taxes& former, Taxes change) {
     add_taxes(share, scaled_to(std::move(gains), -gross_of(losses)));
 }
 
-/// Offsets the positive rows against the negative ones.
+/// Keeps the rows that have the sign of the total, scaled to that total.
 Taxes netted(Taxes share) {
     const std::int64_t gross = gross_of(share);
     std::erase_if(share,
@@ -84,15 +84,23 @@ Taxes share_after(Taxes share, const shop::OrderView& before, const shop::OrderV
     const Taxes former = taxes_of(before);
     Taxes change = taxes_of(after);
     add_taxes(change, former, -1);
-    if (money != TillMoney::stays)
-        add_taxes(share, change);
-    else if (money_of(after) == money_of(before))
-        follow_correction(share, former, std::move(change));
-    // A payment is spread over all rates, but a refund has the rate of its line. So if a part of the order
-    // was paid online, the tills may have too much at one rate and too little at another when all is paid
-    // back.
-    const bool is_reversed = money_of(after) == 0 || (money == TillMoney::is_undone && gross_of(share) == 0);
-    return is_reversed ? netted(std::move(share)) : share;
+    if (money == TillMoney::stays) {
+        if (money_of(after) == money_of(before)) follow_correction(share, former, std::move(change));
+        return share;
+    }
+    if (money == TillMoney::moves) {
+        share = counted_part(std::move(share), before);
+        // A payment for a cancelled order buys nothing, so it has no tax.
+        if (after.is_cancelled() && gross_of(change) > 0) change = {{.rate = "", .gross = gross_of(change)}};
+    }
+    add_taxes(share, change);
+    // Money that never came or left has no tax, even if the rates have changed since it was entered.
+    if (money == TillMoney::is_undone && gross_of(share) == 0) share.clear();
+    return share;
+}
+
+Taxes counted_part(Taxes share, const shop::OrderView& order) {
+    return money_of(order) == 0 ? netted(std::move(share)) : share;
 }
 
 } // namespace bookstore::roles::order

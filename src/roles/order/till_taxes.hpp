@@ -22,18 +22,23 @@ Row& row_for(std::vector<Row>& rows, std::string Row::* member, const std::strin
 /// Money and its tax, sorted by rate. The empty rate has the money without tax.
 using Taxes = std::vector<shop::InvoiceTax>;
 
-/// Also removes the rows that become zero.
+/// Adds `sign` times `more` to `sums`, and removes the rows that become zero.
 void add_taxes(Taxes& sums, const Taxes& more, std::int64_t sign = 1);
 
 /// What a change of an order does to the money in the tills.
 enum class TillMoney : std::uint8_t {
     stays,
     moves,     ///< a payment or a refund
-    is_undone, ///< the undoing of either
+    is_undone, ///< an undone payment or refund
 };
 
-/// `share` is the part of the order's money that all tills together have counted. Returns that part after the
+/// `share` is the part of the order's money that went through tills. Returns that part after the
 /// order has changed.
 Taxes share_after(Taxes share, const shop::OrderView& before, const shop::OrderView& after, TillMoney money);
+
+/// The share as closings show it. A payment is spread over all rates, but a refund has the rate of its line.
+/// So if a part of the order was paid online, a full refund can leave too much at one rate and too little at
+/// another. This offsets them.
+Taxes counted_part(Taxes share, const shop::OrderView& order);
 
 } // namespace bookstore::roles::order

@@ -61,8 +61,8 @@ void add_tenders(Till& till, const shop::Entry& entry) {
             (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0));
 }
 
-/// The part of an order's money that all tills together have counted. `name` is the first till that took or
-/// refunded some of it. That till gets the changes of tax that come without a till's money.
+/// The part of an order's money that went through tills. `name` is the till with the first payment or refund
+/// that still counts. It gets the changes of tax that come without a till's money.
 struct TillShare {
     std::string name;
     Taxes taxes = {};
@@ -71,17 +71,18 @@ struct TillShare {
     }
 };
 
-/// Stores the new share of the order, and adds the difference to the till.
-void change_share(LedgerTables& tables, Till& till, shop::OrderNumber order, const TillShare& former,
-                  const Taxes& taxes) {
-    add_taxes(till.tax, taxes);
-    add_taxes(till.tax, former.taxes, -1);
-    std::erase_if(till.tax, [](const shop::InvoiceTax& row) { return row.rate.empty(); });
-    if (taxes.empty())
-        tables.sql("DELETE FROM till_shares WHERE number = ?", order).run();
-    else
-        tables.sql("REPLACE INTO till_shares VALUES(?, ?)", order, sealed(TillShare{former.name, taxes}))
-            .run();
+/// Stores the order's new share, and returns the change of its taxed rows for a till.
+Taxes change_share(LedgerTables& tables, const TillShare& former, const shop::OrderView& before,
+                   const shop::OrderView& after, TillMoney money) {
+    const TillShare share{former.name, share_after(former.taxes, before, after, money)};
+    if (share.taxes.empty())
+        tables.sql("DELETE FROM till_shares WHERE number = ?", after.number).run();
+    else if (share.taxes != former.taxes)
+        tables.sql("REPLACE INTO till_shares VALUES(?, ?)", after.number, sealed(share)).run();
+    Taxes change = counted_part(share.taxes, after);
+    add_taxes(change, counted_part(former.taxes, before), -1);
+    std::erase_if(change, [](const shop::InvoiceTax& row) { return row.rate.empty(); });
+    return change;
 }
 
 std::int64_t discounts_of(const shop::OrderView& order) {
@@ -186,10 +187,10 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
         places ? std::nullopt
                : tables.find<TillShare>("SELECT value FROM till_shares WHERE number = ?", after.number);
     if (share && !moves_money(entry)) {
-        if (const Taxes taxes = share_after(share->taxes, before, after, TillMoney::stays);
-            taxes != share->taxes) {
+        if (const Taxes change = change_share(tables, *share, before, after, TillMoney::stays);
+            !change.empty()) {
             Till first = find_till(tables, share->name);
-            change_share(tables, first, after.number, *share, taxes);
+            add_taxes(first.tax, change);
             store_till(tables, first);
         }
     }
@@ -199,9 +200,8 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
     if (places) {
         add_money(till.discounts, discounts_of(after));
     } else if (moves_money(entry)) {
-        const TillShare former = share.value_or(TillShare{till.name});
         const TillMoney money = is_undo(entry) ? TillMoney::is_undone : TillMoney::moves;
-        change_share(tables, till, after.number, former, share_after(former.taxes, before, after, money));
+        add_taxes(till.tax, change_share(tables, share.value_or(TillShare{till.name}), before, after, money));
     } else {
         const std::int64_t total = after.total - entry.gift_cards.value_or(shop::CardChange()).amount();
         add_money(till.discounts, -discounts_of(after));

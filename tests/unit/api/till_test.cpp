@@ -177,6 +177,9 @@ TEST_CASE_METHOD(Till, "a till gets only its own part of a corrected tax", "[api
         post("returns", R"({"lines": [{"item": 1}], "refund": 1070})").expect(201, R"({"refunded": 2260})");
         shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0})");
         has_tax("[]");
+        post("undo").expect(200);
+        post("undo").expect(200);
+        has_tax(R"([{"rate": "19", "gross": 595, "amount": 95}, {"rate": "7", "gross": 535, "amount": 35}])");
     }
     SECTION("it pays back more than it has taken, after a lower tax on top") {
         shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
@@ -209,6 +212,15 @@ TEST_CASE_METHOD(Till, "a till gets only its own part of a corrected tax", "[api
         post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
         has_tax(R"([{"rate": "7", "gross": 60, "amount": 4}])");
     }
+}
+
+TEST_CASE_METHOD(Till, "a payment for a cancelled order has no tax", "[api][till]") {
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    post("cancellation", "{}").expect(200);
+    post("payment", R"({"method": "cash", "amount": 500})").expect(200);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 500, "tax": []})");
+    post("returns", R"({"lines": [], "refund": 500})").expect(201);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0, "tax": []})");
 }
 
 TEST_CASE_METHOD(Till, "a refunded deposit leaves no tax, although a price was lowered", "[api][till]") {
