@@ -25,7 +25,7 @@ using Taxes = std::vector<shop::InvoiceTax>;
 /// Adds `sign` times `more` to `sums`, and removes the rows that become zero.
 void add_taxes(Taxes& sums, const Taxes& more, std::int64_t sign = 1);
 
-/// What a change of an order does to the money in the tills.
+/// The effect of an order's change on the money in the tills.
 enum class TillMoney : std::uint8_t {
     stays,
     moves,     ///< a payment or a refund
