@@ -277,13 +277,13 @@ private:
         json::object copy = members(R"({"lines":[{"line":1}],"refund":"later"})");
         if (overpays) copy["refund"] = price + 10;
         const SentChange back = co_await change(path + "/returns", std::move(copy));
-        if (!shows(back, 201, members(R"({"/balance":0})"))) co_return;
+        const std::int64_t owed = overpays ? 10 : price;
+        if (!shows(back, 201, members(R"({"/balance":0,"/refunds/2/amount":$})", owed))) co_return;
         ++till_.stock[item_];
         till_.accounts["assets:cash"] -= price;
         const std::string id(back.answer.at("refunds").at(2).at("id").as_string());
         const SentChange undone =
             co_await change(path + "/refunds/" + id, members("{}"), http::Verb::delete_);
-        const std::int64_t owed = overpays ? 10 : price;
         json::object expected = members(R"({"/balance":$})", -owed);
         expected["/flags/0"] = overpays ? "overpaid" : "refund_due";
         if (!shows(undone, 200, expected)) co_return;
