@@ -1,5 +1,5 @@
 """A client that is generated from the frontend's /openapi.json: a linter accepts the document, a generator makes a TypeScript client, and
-that client buys a book. Needs Node 18 or later with npm, and the packages below from npm's registry; skipped without them."""
+that client buys a book. Needs Node 26 or later with npm, and the packages below from npm's registry; skipped without them."""
 import json
 import os
 import shutil
@@ -12,7 +12,7 @@ from pathlib import Path
 from support import npm
 from support.shop import Shop
 
-PACKAGES = ('@redocly/cli@2.83.0', 'oazapfts@7.5.0', '@oazapfts/runtime@1.2.0', 'typescript@5.9.3')
+PACKAGES = ('@redocly/cli@2.101.1', 'oazapfts@7.5.0', '@oazapfts/runtime@1.2.0', 'typescript@7.1.2')
 BUYER = '''
 import { createOrder, createReservation, defaults, getOrder, listBooks } from "./shop";
 declare const process: { argv: string[] };

@@ -255,7 +255,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 class Webhooks(unittest.TestCase):
     def test_the_official_package_verifies_every_entry(self):
         shop = self.enterContext(Shop(catalogs=1, orders=1, settings=CHECKOUT, books=BOOKS, credentials=True))
-        npm.install(shop.folder, 'standardwebhooks@1.1.1')
+        npm.install(shop.folder, 'standardwebhooks@1.4.2')
         receiver = self.enterContext(http.server.HTTPServer(('127.0.0.1', *free_ports(1)), Receiver))
         receiver.calls = calls = []
         threading.Thread(target=receiver.serve_forever).start()
