@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(bookstored VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "The replicated stock and order service of a bookshop")
 

@@ -3,9 +3,6 @@
 find_package(Boost 1.81 REQUIRED CONFIG COMPONENTS json program_options url)
 find_package(OpenSSL 3 REQUIRED)
 find_package(SQLite3 3.40 REQUIRED)
-if(NOT TARGET SQLite3::SQLite3) # its name in older versions of CMake
-  add_library(SQLite3::SQLite3 ALIAS SQLite::SQLite3)
-endif()
 find_package(ICU 72 REQUIRED COMPONENTS uc i18n)
 find_package(EXPAT 2.5 REQUIRED)
 find_package(LibXml2 2.9.14 REQUIRED)

@@ -1,6 +1,18 @@
 # The language, the warnings and what the sanitizer presets switch on; nothing about the project's parts.
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "The build needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Name another compiler in CXX, and remove ${CMAKE_BINARY_DIR}.")
+endif()
+# Clang looks for libstdc++ only among the distribution's GCCs, which may be older than the default one.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CMAKE_CROSSCOMPILING)
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  add_compile_options(--gcc-install-dir=${gcc_folder})
+  add_link_options(--gcc-install-dir=${gcc_folder})
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and scanning would turn unity builds off
@@ -48,10 +60,6 @@ if(CCACHE AND NOT CMAKE_SOURCE_DIR MATCHES "[$]") # ccache takes a $ in CCACHE_B
       CCACHE_DEPEND=1 CCACHE_COMPRESSLEVEL=-3 CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
 
-# When it optimises, GCC 12 reports bounds inside std::string's own code (GCC bugs 105329 and 105651).
-set(FALSE_WHEN_OPTIMISED
-    -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-mismatched-new-delete)
-
 add_library(bookstore_options INTERFACE)
 # Off for users and packages: a newer compiler or library may warn about correct code.
 option(BOOKSTORE_WERROR "Treat warnings as errors" OFF)
@@ -63,13 +71,9 @@ if(BOOKSTORE_WERROR OR CMAKE_BUILD_TYPE STREQUAL Debug)
   target_compile_options(bookstore_options INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
     -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference
-    # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
-    $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    # It suspects every function that takes a temporary and returns a reference.
-    target_compile_options(bookstore_options INTERFACE -Wno-dangling-reference)
-  endif()
+    # GCC reports these wrongly inside Asio's coroutines and the standard library.
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-null-dereference -Wno-mismatched-new-delete>
+    -Wno-cpp) # Debian 12's Abseil includes <ciso646>, which has a #warning
 else()
   target_compile_options(bookstore_options INTERFACE -w) # looking for them takes time
 endif()
@@ -81,11 +85,7 @@ endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC collects no garbage below this size, which saves a tenth of its time; scripts/build allows for the memory.
-  target_compile_options(bookstore_options INTERFACE -fcoroutines
-                         --param=ggc-min-heapsize=$<IF:$<BOOL:${BOOKSTORE_JOIN}>,4000000,1000000>)
-else()
-  # libstdc++ 12 uses its own deprecated functions, e.g. inside std::stable_partition.
-  target_compile_options(bookstore_options INTERFACE -Wno-deprecated-declarations)
+  target_compile_options(bookstore_options INTERFACE --param=ggc-min-heapsize=$<IF:$<BOOL:${BOOKSTORE_JOIN}>,4000000,1000000>)
 endif()
 option(BOOKSTORE_FUZZ "Build the fuzz targets for libFuzzer (clang only)" OFF)
 if(BOOKSTORE_FUZZ)

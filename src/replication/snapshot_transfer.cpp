@@ -182,7 +182,6 @@ SnapshotTransfer::send_chunk(consensus::NodeId to, std::uint64_t offset, std::st
     auto filled = header();
     if (!filled) co_return base::Errc::not_leader;
     filled->to = to;
-    // Named: GCC 12 destroys an aggregate twice that is a temporary of a co_await expression.
     const SnapshotChunk chunk{*filled, offset, data};
     auto request = encode(chunk);
     const auto answer =

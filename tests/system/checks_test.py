@@ -49,7 +49,7 @@ class NewCode(unittest.TestCase):
                                 **empty_caches(self))
         self.write({**OLD, **{name: (TOP / name).read_text() for name in COPIED},
                     'build/release/compile_commands.json':
-                        json.dumps([{'command': 'c++ -Iinclude -std=c++20 -c x.cpp'}])})
+                        json.dumps([{'command': 'c++ -Iinclude -std=c++23 -c x.cpp'}])})
         self.git('init')
         self.commit()
         self.since = self.git('rev-parse', 'HEAD').strip()
@@ -102,7 +102,7 @@ class NewCode(unittest.TestCase):
         for tool in ('clang-tidy', 'flake8', 'mypy', 'eslint'):
             self.assertIn('is not installed', self.check(tool, status=2))
 
-    @needs('clang-tidy-22', 'clang-tidy-19')
+    @needs('clang-tidy-22')
     def test_clang_tidy_checks_sources_tests_and_headers(self):
         self.write({'src/good.cpp': '#include <bookstore/old.hpp>\n'})
         self.assertIn('clang-tidy: passed', self.check('clang-tidy', status=0))
@@ -113,14 +113,14 @@ class NewCode(unittest.TestCase):
         for name in bad:
             self.assertRegex(said, rf'{name}:\d+:\d+: error: use nullptr')
 
-    @needs('clang-tidy-22', 'clang-tidy-19')
+    @needs('clang-tidy-22')
     def test_the_analyzer_checks_each_source_of_a_folder_and_no_test(self):
         divides = 'int {}() {{\n    int zero = 0;\n    return 1 / zero;\n}}\n'
         self.write({f'{name}.cpp': divides.format(name[-3:]) for name in ('src/one', 'src/two', 'tests/six')})
         found = re.findall(r'(\w+)\.cpp:3:\d+: error: Division by zero', self.check('clang-tidy', status=1))
         self.assertEqual(['one', 'two'], sorted(found))
 
-    @needs('clang-tidy-22', 'clang-tidy-19')
+    @needs('clang-tidy-22')
     def test_clang_tidy_runs_again_when_a_header_or_its_settings_change(self):
         self.write({'src/new.cpp': '#include <bookstore/outer.hpp>\n', 'tests/other_test.cpp': '// Nothing.\n',
                     'include/bookstore/outer.hpp': '#include "inner.hpp"\n',

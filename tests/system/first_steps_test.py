@@ -111,10 +111,12 @@ class Scripts(LocalShopTest):
 
 
 class Setup(unittest.TestCase):
-    def setup_with(self, **stand_ins):
+    def setup_with(self, gcc_version='16', cmake_version='4.4.0', cmake='exit 1', **stand_ins):
         """scripts/setup with nothing in its path but basic tools and these shell scripts."""
+        stand_ins['c++'] = f'echo {gcc_version}'
+        stand_ins['cmake'] = f'[ "$1" != --version ] || {{ echo cmake version {cmake_version}; exit; }}\n{cmake}'
         tools = odd_folder(self)
-        for name in ('awk', 'dirname', 'env', 'grep', 'mktemp', 'rm', 'sed', 'tail', 'tr'):
+        for name in ('awk', 'dirname', 'env', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tail', 'tr'):
             (tools / name).symlink_to(shutil.which(name))
         for name, text in {'id': 'echo 0', 'curl': '', 'apt_cache': 'echo "  Candidate: 1"', **stand_ins}.items():
             file = tools / name.replace('_', '-')
@@ -129,6 +131,17 @@ class Setup(unittest.TestCase):
         status, said = self.setup_with(cmake='echo Could NOT find ICU >&2; exit 1')
         self.assertEqual(1, status)
         self.assertIn('Could NOT find ICU', said)
+
+    def test_it_refuses_an_old_toolchain_before_it_installs_anything(self):
+        for versions, message in (({'gcc_version': '9'}, 'GCC 16 or later, but finds 9.'),
+                                  ({'gcc_version': '15.2.0'}, 'GCC 16 or later, but finds 15.2.0.'),
+                                  ({'gcc_version': ''}, 'GCC 16 or later, but finds none.'),
+                                  ({'cmake_version': '3.25.1'}, 'CMake 4.4 or later, but finds 3.25.1.')):
+            status, said = self.setup_with(**versions, dpkg_query='', apt_get='echo called apt-get')
+            self.assertEqual(1, status)
+            self.assertIn(message, said)
+            self.assertNotIn('called apt-get', said)
+        self.assertEqual((0, ''), self.setup_with(gcc_version='17.1.0', cmake_version='4.10.0', cmake=''))
 
     def test_it_completes_a_newer_boost(self):
         status, said = self.setup_with(dpkg_query='echo install ok installed libboost1.88-dev', apt_get='')

@@ -135,7 +135,7 @@ bool is_entry(const std::string& text, Purpose purpose) {
 /// " qty 3" for "Ordered: 5  Sent: 3": labels are names of columns. Nothing if the line may say more.
 std::optional<std::string> labelled_copies(std::string_view text, const CatalogFileOptions& options) {
     std::string line(text.substr(0, plain_line_bytes_max)), copies;
-    while (line.find(": ") != std::string::npos)
+    while (line.contains(": "))
         line = replaced(line, ": ", ":");
     for (const Pieces pieces(line); const Cell& piece : pieces.cells) {
         const auto parts = split(piece.text, ":");
@@ -179,8 +179,10 @@ Rows rows_of_letter(TextReader& text, const CatalogFileOptions& options, bool is
                    has_number = is_bare && cells_of_entry(entry, purpose)[1].text != "?";
         const bool has_title = has_number && has_header && lists_quantities(purpose) && words.size() > 2 &&
                                is_among(words[1], "x ×");
-        row.cells = is_bare && !has_title ? std::vector<Cell>{{std::string(trimmed(entry))}}
-                                          : cells_of_entry(entry, purpose);
+        if (is_bare && !has_title)
+            row.cells = {{std::string(trimmed(entry))}};
+        else
+            row.cells = cells_of_entry(entry, purpose);
         row.cells.back().text += remarks;
         if (is_slip && is_bare &&
             (labelled_copies(entry, options) > "" || mentions(entry, "pack-size pack-of")))

@@ -697,21 +697,16 @@ private:
     bool knows_card_ = false;
 };
 
-/// GCC 12 warns if the frame of a public coroutine has a Clerk. Without `stopped`, the clerk closes the till.
-awaitable<void> employ_clerk(ClientContext& context, std::uint64_t number, const bool* stopped) {
-    Clerk clerk(context, number);
-    auto work = stopped != nullptr ? clerk.run(*stopped) : clerk.close();
-    co_await std::move(work);
-}
-
 } // namespace
 
 awaitable<void> run_clerk(ClientContext& context, std::uint64_t number, const bool& stopped) {
-    return employ_clerk(context, number, &stopped);
+    Clerk clerk(context, number);
+    co_await clerk.run(stopped);
 }
 
 awaitable<void> close_till(ClientContext& context) {
-    return employ_clerk(context, 0, nullptr);
+    Clerk clerk(context, 0);
+    co_await clerk.close();
 }
 
 /// Promise 15. The clerks' notes show that each request has moved a card once.

@@ -123,7 +123,7 @@ class Tools:
         return program
 
     def load(self):
-        return self._build('load', ['g++', '-std=c++20', '-O2'], source='load.cpp')
+        return self._build('load', ['g++', '-std=c++23', '-O2'], source='load.cpp')
 
     def slow_disk(self, milliseconds):
         """The environment in which each sync through the C library takes so much longer, for any user."""
@@ -133,7 +133,7 @@ class Tools:
         return {'LD_PRELOAD': str(library), 'SLOW_SYNC': str(self.folder / 'delay')}
 
     def epoll_loop(self):
-        return self._build('epoll_loop', ['g++', '-std=c++20', '-O2'], source='epoll_loop.cpp')
+        return self._build('epoll_loop', ['g++', '-std=c++23', '-O2'], source='epoll_loop.cpp')
 
     def etcd_buy(self):
         """Against Debian's golang-etcd-server-dev, as it lies in GOPATH."""
