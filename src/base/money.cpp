@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, decimals_max + 1> currencies{
 };
 
 std::optional<int> listed_decimals(std::string_view code) {
-    if (code.size() != 3 || code.find(' ') != std::string_view::npos) return std::nullopt;
+    if (code.size() != 3 || code.contains(' ')) return std::nullopt;
     for (std::size_t decimals = 0; decimals < currencies.size(); ++decimals)
         if (currencies[decimals].find(code) != std::string_view::npos) return static_cast<int>(decimals);
     return std::nullopt;

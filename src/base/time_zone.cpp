@@ -11,8 +11,7 @@ namespace {
 std::optional<absl::TimeZone> load_zone(const std::string& name) {
     // Abseil also takes paths, fixed offsets, and the folders posix/ and right/.
     const bool is_name = !name.empty() && name.front() >= 'A' && name.front() <= 'Z' &&
-                         name.find_first_of(".:") == std::string::npos &&
-                         name.find("//") == std::string::npos;
+                         name.find_first_of(".:") == std::string::npos && !name.contains("//");
     absl::TimeZone zone;
     return is_name && absl::LoadTimeZone(name, &zone) ? std::optional(zone) : std::nullopt;
 }

@@ -77,7 +77,7 @@ std::vector<std::string_view> lines_of(std::string_view content) {
     if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff") ||
         content.substr(0, 2).find('\0') != std::string_view::npos)
         throw std::invalid_argument("it is saved as UTF-16 or UTF-32 (\"Unicode\"); save it as UTF-8");
-    const char line_end = content.find('\n') == std::string_view::npos ? '\r' : '\n';
+    const char line_end = !content.contains('\n') ? '\r' : '\n';
     std::vector<std::string_view> lines;
     while (!content.empty()) {
         lines.push_back(content.substr(0, content.find(line_end)));
@@ -115,9 +115,9 @@ std::string_view before_comment(std::string_view value) {
 }
 
 std::string quoted_if_needed(std::string_view value) {
-    if (value.find('#') == std::string_view::npos && unquoted(value) == value) return std::string(value);
+    if (!value.contains('#') && unquoted(value) == value) return std::string(value);
     for (const auto& [open, close] : all_quotes)
-        if (value.find(close) == std::string_view::npos) return std::string(open).append(value).append(close);
+        if (!value.contains(close)) return std::string(open).append(value).append(close);
     return std::string(value);
 }
 

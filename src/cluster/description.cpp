@@ -26,7 +26,7 @@ std::vector<net::Endpoint> Description::lines(Role role) const {
 void Description::add_files_beside(const std::filesystem::path& config) {
     for (const std::string name : {"entrance.env", "ca.pem"})
         if (std::string text; std::getline(std::ifstream(config.parent_path() / name), text, '\0') &&
-                              text.find("PRIVATE KEY") == std::string::npos)
+                              !text.contains("PRIVATE KEY"))
             values["about." + name] = {text};
 }
 

@@ -32,8 +32,7 @@ bool OwnSites::admits_host(const Request& request) const {
     if (!refuses_others) return true;
     const std::string_view host = request.header("Host").value_or(""); // every browser sends one
     const std::string_view name = host.substr(0, host.find(':'));      // just "[" for an IPv6 address
-    return name.find('.') == std::string_view::npos ||
-           name.find_first_not_of("0123456789.") == std::string_view::npos ||
+    return !name.contains('.') || name.find_first_not_of("0123456789.") == std::string_view::npos ||
            std::ranges::count(names, base::lower_ascii(name)) > 0;
 }
 

@@ -109,10 +109,9 @@ std::string in_natural_order(std::string_view name, bool is_list) {
     const auto words = split(last, " ");
     const bool has_particle =
         words.size() <= 3 && is_among(lower_ascii(words.front()), "le la de du di da del van von");
-    const bool is_certain =
-        parts.size() == 2 && !first.empty() && !is_among(first, name_suffixes) && !names_firm_or_role(name) &&
-        (words.size() == 1 || has_particle) &&
-        (first.ends_with('.') || (first.find(' ') == std::string::npos && (!is_list || has_particle)));
+    const bool is_certain = parts.size() == 2 && !first.empty() && !is_among(first, name_suffixes) &&
+                            !names_firm_or_role(name) && (words.size() == 1 || has_particle) &&
+                            (first.ends_with('.') || (!first.contains(' ') && (!is_list || has_particle)));
     return is_certain ? join({first, last}, " ") : std::string(name);
 }
 
@@ -196,8 +195,7 @@ std::string shown(std::string_view text) {
 }
 
 bool has_any_part(std::string_view key, std::string_view parts) {
-    return std::ranges::any_of(
-        split(parts, " "), [&](std::string_view part) { return key.find(part) != std::string_view::npos; });
+    return std::ranges::any_of(split(parts, " "), [&](std::string_view part) { return key.contains(part); });
 }
 
 std::string excerpt(std::string_view text, std::size_t shown_bytes_max) {
@@ -316,17 +314,17 @@ std::optional<bool> parse_truth(std::string_view text) {
 
 IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
     std::string code = lower_ascii(base::is_ascii(text) ? std::string(text) : without_wide_digits(text));
-    if (code.starts_with("isbn")) code.erase(0, code.find(':') == std::string::npos ? 4 : code.find(':') + 1);
+    if (code.starts_with("isbn")) code.erase(0, !code.contains(':') ? 4 : code.find(':') + 1);
     for (const std::string_view dash : {"-", " ", "\u00a0", "\u2010", "\u2011", "\u2013"})
         code = replaced(code, dash, "");
     if (code.ends_with(".0")) code.resize(code.size() - 2); // written by pandas
-    if (code.size() > 4 && (code[1] == '.' || code[1] == ',') && code.find("e+") != std::string::npos) {
+    if (code.size() > 4 && (code[1] == '.' || code[1] == ',') && code.contains("e+")) {
         if (code.size() != 18 || !code.ends_with("e+12")) return {std::nullopt, true};
         code = code[0] + code.substr(2, 12); // all 13 digits are there
     }
     std::erase_if(code, [](char c) { return c == ',' || c == '.'; }); // shown with thousands separators
     if (code.size() == 14 && code.starts_with('0')) code.erase(0, 1); // GTIN-14
-    if (pad && text.find(',') == std::string_view::npos && code.size() >= 7 && code.size() < 10)
+    if (pad && !text.contains(',') && code.size() >= 7 && code.size() < 10)
         code.insert(0, 10 - code.size(), '0');
     if (code.ends_with('x')) code.back() = 'X';
     return {parse_isbn(code)};
@@ -366,14 +364,13 @@ DateCell parse_date_cell(std::string_view text, DateOrder order) {
     if (!is_year(words.back())) return {};
     if (parts.size() == 2) return {iso_date(parts[1], parts[0])};
     if (!all_digits(words[0])) return {iso_date(parts[2], parts[0], parts[1])};
-    if (text.find('.') != std::string_view::npos || !all_digits(words[1]))
-        return {iso_date(parts[2], parts[1], parts[0])};
+    if (text.contains('.') || !all_digits(words[1])) return {iso_date(parts[2], parts[1], parts[0])};
     return date_before_year(parts[0], parts[1], parts[2], order);
 }
 
 std::vector<std::string> split_authors(std::string_view text, bool commas) {
     const bool has_others = text.find_first_of(";|\n") != std::string_view::npos;
-    if (!has_others && text.find('/') != std::string_view::npos) {
+    if (!has_others && text.contains('/')) {
         const auto parts = split(text, "/");
         if (2 * std::ranges::count_if(parts, is_full_name, trimmed) >= std::ssize(parts))
             return split_authors(replaced(text, "/", ";"), false);

@@ -9,7 +9,7 @@ namespace {
 
 /// Replaces line ends and tabs by spaces: long titles are often broken to fit a column.
 std::string on_one_line(std::string text) {
-    if (text.find('\r') != std::string::npos) text = replaced(text, "\r\n", " ");
+    if (text.contains('\r')) text = replaced(text, "\r\n", " ");
     std::ranges::replace_if(text, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
     return text;
 }
@@ -17,7 +17,7 @@ std::string on_one_line(std::string text) {
 /// Windows-1252 that was read as Latin-1 has control characters for its quotes, dashes and "œ". After "Â",
 /// "Ã" and "â" they are parts of UTF-8 instead, and stay.
 std::string with_windows_letters(std::string text) {
-    for (char byte = '\x80'; byte != '\xa0' && text.find('\xc2') != std::string::npos; ++byte) {
+    for (char byte = '\x80'; byte != '\xa0' && text.contains('\xc2'); ++byte) {
         const std::size_t at = text.find(std::string{'\xc2', byte});
         if (std::string letter;
             at != std::string::npos && (at < 2 || !is_among(text.substr(at - 2, 2), "Â Ã â")))
@@ -98,8 +98,7 @@ void Notes::add_remark(RowRemark remark) {
 }
 
 void Notes::ignore_column(const std::string& name) {
-    if (ignored_.size() < CatalogFile::ignored_columns_max &&
-        std::ranges::find(ignored_, name) == ignored_.end())
+    if (ignored_.size() < CatalogFile::ignored_columns_max && !std::ranges::contains(ignored_, name))
         ignored_.push_back(name);
 }
 
@@ -119,7 +118,7 @@ void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes
     const std::vector<std::string> names = split_authors(text, commas);
     for (const std::string& name : names)
         book.add_author(name);
-    if (names.size() == 1 && text.find(',') != std::string_view::npos)
+    if (names.size() == 1 && text.contains(','))
         notes.count("author-comma", book.line,
                     "a name with a comma is taken as one author; a semicolon separates several", text);
 }

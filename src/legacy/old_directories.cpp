@@ -228,7 +228,7 @@ void GroupReader::read_logs() {
 void GroupReader::check_completeness() {
     const Nodes& voters = replicas_.front().voters;
     const auto found = static_cast<std::size_t>(std::ranges::count_if(voters, [this](std::uint64_t voter) {
-        return std::ranges::find(replicas_, voter, &Replica::node) != replicas_.end();
+        return std::ranges::contains(replicas_, voter, &Replica::node);
     }));
     if (2 * found <= voters.size())
         shop_.doubts.push_back("the sources have " + std::to_string(found) + " of the " +

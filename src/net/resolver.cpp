@@ -109,7 +109,7 @@ void Resolver::prefer(const std::string& host, const asio::ip::address& address)
 bool Resolver::is_outdated(const std::string& host, const asio::ip::address& address, base::TimePoint now) {
     Name& name = names_[host];
     look_up_if_due(host, name, now);
-    return !name.addresses.empty() && std::ranges::find(name.addresses, address) == name.addresses.end();
+    return !name.addresses.empty() && !std::ranges::contains(name.addresses, address);
 }
 
 void Resolver::look_up_if_due(const std::string& host, Name& name, base::TimePoint now) {

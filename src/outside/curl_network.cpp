@@ -282,7 +282,7 @@ private:
             char* own = nullptr;
             curl_easy_getinfo(handle(), CURLINFO_LOCAL_IP, &own);
             const std::string address = own != nullptr && *own != '\0' ? own : "127.0.0.1";
-            quirks_.greeting = (address.find(':') == std::string::npos ? "[" : "[IPv6:") + address + "]";
+            quirks_.greeting = (!address.contains(':') ? "[" : "[IPv6:") + address + "]";
             choose_greeting();
             return true;
         }
@@ -387,8 +387,7 @@ private:
             self.smtp_refusal_.clear();
             self.refuses_greeting_ = false;
             for (const char* mechanism : {"-MD5", " NTLM", " GSSAPI", " SCRAM-"})
-                if (line.find("AUTH ") == 4 && line.find(mechanism) != std::string_view::npos)
-                    self.offers_challenge_ = true;
+                if (line.find("AUTH ") == 4 && line.contains(mechanism)) self.offers_challenge_ = true;
         }
         if (!self.smtp_refusal_.empty())
             self.set(CURLOPT_FORBID_REUSE, 1L); // it may refuse all further mails

@@ -48,7 +48,7 @@ std::string to_header_text(std::string_view text) {
     constexpr std::size_t word_bytes_max = 39; // "Subject: " and one word fit into 76 columns
     const auto is_plain = [](char c) {
         constexpr std::string_view signs = " !#&'()+,-./:;[]"; // none can make an address or an encoded word
-        return signs.find(c) != std::string_view::npos || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+        return signs.contains(c) || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
                (c >= 'A' && c <= 'Z');
     };
     std::string line = to_one_line(text);

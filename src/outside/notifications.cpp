@@ -58,8 +58,8 @@ bool answer_has(const Reply& reply, std::initializer_list<std::string_view> phra
     std::string text;
     std::istringstream words(base::lower_ascii(reply.body));
     for (std::string word; words >> word;)
-        if (word.find('@') == std::string::npos) text += word + " "; // customers choose their addresses
-    return std::ranges::any_of(phrases, [&](auto phrase) { return text.find(phrase) != std::string::npos; });
+        if (!word.contains('@')) text += word + " "; // customers choose their addresses
+    return std::ranges::any_of(phrases, [&](auto phrase) { return text.contains(phrase); });
 }
 
 /// Servers often refuse the sender only when they see the recipient, and with the recipient's codes.

@@ -174,7 +174,7 @@ struct StripeStandIn::Impl {
                std::to_string(index + 1);
     }
 
-    bool is_live() const { return options.secret_key.find("_live_") != std::string::npos; }
+    bool is_live() const { return options.secret_key.contains("_live_"); }
 
     // Objects and events
 

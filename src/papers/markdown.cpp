@@ -91,7 +91,7 @@ std::string with_scheme(const std::string& link) {
     if (dot == std::string::npos || first.starts_with('.') || first.find(':') < first.find('.')) return link;
     for (const std::string_view file : {".html", ".htm", ".php", ".pdf", ".xml", ".txt", ".json"})
         if (first.ends_with(file)) return link;
-    return (first.find('@') == std::string::npos ? "https://" : "mailto:") + link;
+    return (!first.contains('@') ? "https://" : "mailto:") + link;
 }
 
 MarkdownTree parse_markdown(const std::string& text) {
@@ -117,8 +117,7 @@ MarkdownTree parse_markdown(const std::string& text) {
 }
 
 std::uint64_t count_signs(std::string_view text, std::string_view signs) {
-    return static_cast<std::uint64_t>(
-        std::ranges::count_if(text, [&](char c) { return signs.find(c) != std::string_view::npos; }));
+    return static_cast<std::uint64_t>(std::ranges::count_if(text, [&](char c) { return signs.contains(c); }));
 }
 
 /// At least the number of lists and quotations around one that begins in this line.
@@ -144,7 +143,7 @@ std::uint64_t parsing_steps(const std::string& text) {
         steps += bars * bars + 4 * count_signs(line, "@") * line.size();
         if (count_signs(line, "|:") > 0 && count_signs(line, "|:-> \t") == line.size())
             steps += 30 * bytes + cell_steps; // the paragraph is tried as the head of a table
-        if (definition > 0 || line.find("]:") != std::string::npos) definition += line.size() + 1;
+        if (definition > 0 || line.contains("]:")) definition += line.size() + 1;
         definition_most = std::max(definition_most, definition);
         for (std::size_t at = 0; at < line.size(); ++at) {
             const char c = line[at], next = line[at + 1];

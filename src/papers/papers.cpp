@@ -119,7 +119,7 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     if (order.pay_by && order.is_open()) {
         // Orders from below level 10 fall due in the course of a day.
         const std::string local = base::to_iso8601(base::local_time(*order.pay_by, settings.time_zone));
-        values["whole_day"] = local.find("T23:59") != std::string::npos;
+        values["whole_day"] = local.contains("T23:59");
         values["deadline"] = json_of(*order.pay_by);
     }
     if (order.person && !order.person->note.empty()) {

@@ -213,9 +213,7 @@ std::string delivery_name(std::string name, const std::string& locale) {
 }
 
 std::vector<std::string> address_lines(const shop::Address& address, const std::string& locale) {
-    const auto is_in = [&](std::string_view list) {
-        return list.find(address.country) != std::string_view::npos;
-    };
+    const auto is_in = [&](std::string_view list) { return list.contains(address.country); };
     const auto both = [](const std::string& left, const std::string& right, const char* between = " ") {
         return left.empty() || right.empty() ? left + right : left + between + right;
     };

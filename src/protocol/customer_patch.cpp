@@ -65,7 +65,7 @@ KeyUse use_of_key(const shop::Customer& customer, const std::string& mark) {
     const std::string_view all = customer.corrections;
     if (mark.empty() || all.find(mark.substr(0, 1 + key_digits)) == std::string_view::npos)
         return KeyUse::none;
-    return all.find(mark) != std::string_view::npos ? KeyUse::same_request : KeyUse::other_request;
+    return all.contains(mark) ? KeyUse::same_request : KeyUse::other_request;
 }
 
 } // namespace bookstore::roles

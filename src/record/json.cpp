@@ -152,7 +152,7 @@ void JsonReader::allow_only(const json::object& object, const Place& at,
     constexpr std::size_t quoted_bytes_max = 40;
     for (const auto& member : object) {
         const std::string_view given = member.key();
-        if (problem_ || (!given.empty() && std::ranges::find(names, given) != names.end())) continue;
+        if (problem_ || (!given.empty() && std::ranges::contains(names, given))) continue;
         if (form_ != nullptr) {
             form_->refuse_unknown(Place{given, &at}.path());
             continue;

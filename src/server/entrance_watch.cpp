@@ -84,7 +84,7 @@ bool holds_address(const std::string& address) try {
 bool speaks_vrrp() {
     std::ifstream sockets("/proc/self/net/raw");
     for (std::string line; std::getline(sockets, line);)
-        if (line.find(":0070 ") != std::string::npos) return true;
+        if (line.contains(":0070 ")) return true;
     return false;
 }
 

@@ -20,10 +20,10 @@ bool is_capital_letter(char c) {
 bool is_dotted_words(std::string_view text, std::string_view signs) {
     const auto allowed = [signs](char c) {
         return is_capital_letter(c) || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' ||
-               signs.find(c) != std::string_view::npos;
+               signs.contains(c);
     };
-    return !text.empty() && text.front() != '.' && text.back() != '.' &&
-           text.find("..") == std::string_view::npos && std::ranges::all_of(text, allowed);
+    return !text.empty() && text.front() != '.' && text.back() != '.' && !text.contains("..") &&
+           std::ranges::all_of(text, allowed);
 }
 
 /// A dot-atom of RFC 5322 without the signs that relays take for a route (% and !), and without the one that
@@ -33,7 +33,7 @@ bool is_mailbox(std::string_view name) {
 }
 
 bool is_mail_domain(std::string_view domain) {
-    return domain.find('.') != std::string_view::npos && is_dotted_words(domain, "-");
+    return domain.contains('.') && is_dotted_words(domain, "-");
 }
 
 } // namespace

@@ -142,7 +142,7 @@ public:
         if (is_new(&Settings::locale) && !is_language_tag(now.locale))
             fail({"locale", "locale", "must be a language tag such as en-GB or de-DE"});
         if (is_new(&Settings::time_zone) && now.time_zone != "UTC" &&
-            (now.time_zone.find('/') == std::string::npos || !base::is_time_zone(now.time_zone)))
+            (!now.time_zone.contains('/') || !base::is_time_zone(now.time_zone)))
             fail({"time_zone", "time-zone", "must be UTC or a name such as Europe/Berlin"});
         if (is_new(&Settings::terms_url)) check_link("terms_url", now.terms_url);
         if (is_new(&Settings::privacy_url)) check_link("privacy_url", now.privacy_url);
@@ -243,7 +243,7 @@ public:
                       "must be given in all lines with this name, or in none"});
             if (line.tracking_url.empty()) continue;
             check_link(path + "tracking_url", line.tracking_url);
-            if (line.tracking_url.find("{tracking}") == std::string::npos)
+            if (!line.tracking_url.contains("{tracking}"))
                 fail({path + "tracking_url", "tracking-url", "must have {tracking} in place of the number"});
         }
     }

@@ -83,7 +83,7 @@ private:
         const char c = text[at];
         if (c == ',')
             return at == 0 || at + 1 == text.size() || !is_digit(text[at - 1]) || !is_digit(text[at + 1]);
-        return !is_word_byte(c) && c != base::character_boundary && inside.find(c) == std::string_view::npos;
+        return !is_word_byte(c) && c != base::character_boundary && !inside.contains(c);
     }
 
     /// Letters and digits with signs that belong to the word: C++, C#. Returns their end.

@@ -143,8 +143,7 @@ inline record::Problem problem_with_tracking(std::string_view tracking) {
     const bool has_digits_only = tracking.find_first_not_of("0123456789") == std::string_view::npos;
     if (has_digits_only && (tracking.size() == 15 || tracking.size() == 18))
         tracking = tracking.substr(0, 13);
-    const bool is_barcode =
-        (tracking.size() >= 13 || tracking.find('-') != std::string_view::npos) && shop::parse_isbn(tracking);
+    const bool is_barcode = (tracking.size() >= 13 || tracking.contains('-')) && shop::parse_isbn(tracking);
     return is_barcode ? "tracking is a book's ISBN; scan the parcel's label" : record::Problem();
 }
 

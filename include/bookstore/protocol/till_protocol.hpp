@@ -13,11 +13,10 @@ inline record::Problem problem_with_till(std::string_view name) {
     constexpr std::string_view signs = "-_. ";
     const auto is_allowed = [&](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               signs.find(c) != std::string_view::npos;
+               signs.contains(c);
     };
-    if (!name.empty() && name.size() <= shop::TillFacts::name_bytes_max &&
-        signs.find(name.front()) == std::string_view::npos && name.back() != ' ' &&
-        std::ranges::all_of(name, is_allowed))
+    if (!name.empty() && name.size() <= shop::TillFacts::name_bytes_max && !signs.contains(name.front()) &&
+        name.back() != ' ' && std::ranges::all_of(name, is_allowed))
         return std::nullopt;
     return "must have 1 to 40 of A-Z, a-z, 0-9, hyphens, underscores, dots and inner blanks, and begin with "
            "a letter or digit";

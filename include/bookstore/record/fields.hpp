@@ -275,7 +275,7 @@ struct Patch {
     static constexpr auto fields() { return list(&Patch::values, &Patch::members); }
     bool operator==(const Patch&) const = default;
 
-    bool has(std::string_view name) const { return std::ranges::find(members, name) != members.end(); }
+    bool has(std::string_view name) const { return std::ranges::contains(members, name); }
 
     /// `Target` is `R` or a base of it.
     template <Record Target>

@@ -55,7 +55,7 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
     } else if constexpr (std::is_same_v<T, base::WallTime>) {
         ((out += '"') += base::to_iso8601(value)) += '"';
     } else if constexpr (std::is_enum_v<T>) {
-        append_json(out, static_cast<std::underlying_type_t<T>>(value));
+        append_json(out, std::to_underlying(value));
     } else if constexpr (Number<T>) {
         char digits[20];
         out += std::string_view(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);

@@ -146,7 +146,7 @@ Variables variables_in(const std::string& text) {
 Variables own_environment() {
     Variables found;
     for (char** entry = environ; *entry != nullptr; ++entry)
-        if (const std::string_view line = *entry; line.find('=') != std::string_view::npos)
+        if (const std::string_view line = *entry; line.contains('='))
             found.emplace(line.substr(0, line.find('=')), line.substr(line.find('=') + 1));
     return found;
 }

@@ -189,7 +189,7 @@ awaitable<void> set_up_offsite(Context& context, fs::path folder, bool starts) {
     if (!fs::exists(folder / "bookstored.conf")) throw CommandFailed("first open a shop: bookstorectl setup");
     std::string text = backup_env_in(folder);
     if (repository == "none") co_return co_await end_offsite(context, folder);
-    if (repository.find(':') == std::string::npos && !repository.starts_with('/'))
+    if (!repository.contains(':') && !repository.starts_with('/'))
         throw UsageError("--offsite: allowed is none, a folder such as /mnt/backups, or an address of restic "
                          "such as s3:https://s3.example/bucket");
     Variables variables = own_environment();

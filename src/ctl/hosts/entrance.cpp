@@ -370,7 +370,7 @@ std::map<std::string, std::string> entrance_files(const Entrance& entrance, cons
     if (host == entrance.shared_address || (!peers.empty() && boost::to_lower_copy(host) == entrance.domain))
         throw UsageError("'" + host +
                          "' would lead to several hosts; each needs a name or address of its own");
-    if (is_shared && host.find(':') != std::string::npos)
+    if (is_shared && host.contains(':'))
         throw UsageError("'" + host + "': with --shared-address, allowed is a name or an IPv4 address");
 
     std::map<std::string, std::string> files;

@@ -109,8 +109,8 @@ std::string single_entrance(const EntranceFacts& facts) {
     if (addresses.empty()) return "";
     for (const EntranceHost& host : facts.hosts)
         if (std::ranges::includes(host.addresses, addresses)) return "the domain leads only to " + host.name;
-    const auto ipv6 = std::ranges::count_if(
-        addresses, [](const std::string& one) { return one.find(':') != std::string::npos; });
+    const auto ipv6 =
+        std::ranges::count_if(addresses, [](const std::string& one) { return one.contains(':'); });
     if (facts.is_recorded && !addresses.contains(facts.entrance.shared_address) && ipv6 <= 1 &&
         std::ssize(addresses) - ipv6 <= 1)
         return "the domain leads only to " + boost::join(addresses, " and ");

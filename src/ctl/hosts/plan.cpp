@@ -217,7 +217,7 @@ std::string printed_step(const HostStep& step, const std::string& user) {
     if (host == this_machine) return "cp " + step.files + " " + step.command;
     if (user != "root")
         return packed_files(step.files) + ssh + "sudo -n tar -xmpf - --no-same-owner -C " + step.command;
-    const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
+    const std::string bracketed = !host.contains(':') ? host : "[" + host + "]";
     return "scp " + step.files + " root@" + bracketed + ":" + step.command;
 }
 

@@ -25,7 +25,7 @@ boost::json::array parse_tenders(const std::string& text, int decimals) {
         boost::json::object tender;
         const std::string way = part.substr(0, colon);
         tender["method"] = way.substr(0, way.find('='));
-        if (way.find('=') != std::string::npos) tender["code"] = way.substr(way.find('=') + 1);
+        if (way.contains('=')) tender["code"] = way.substr(way.find('=') + 1);
         if (colon != std::string::npos)
             tender["amount"] = parse_money("pay", part.substr(colon + 1), decimals);
         tenders.push_back(std::move(tender));

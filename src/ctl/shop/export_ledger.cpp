@@ -15,7 +15,7 @@ namespace {
 std::string hledger_word(std::string text, std::string_view allowed = ".") {
     for (char& c : text) {
         const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!is_plain && allowed.find(c) == std::string_view::npos) c = '_';
+        if (!is_plain && !allowed.contains(c)) c = '_';
     }
     return text;
 }

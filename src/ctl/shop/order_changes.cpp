@@ -347,7 +347,7 @@ awaitable<int> enter_order(Context& context) {
     boost::json::array lines;
     std::vector<std::string> fields;
     for (const std::string& argument : context.options.arguments) {
-        if (argument.find('=') != std::string::npos) {
+        if (argument.contains('=')) {
             fields.push_back(argument);
             continue;
         }

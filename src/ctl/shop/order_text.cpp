@@ -237,7 +237,7 @@ awaitable<void> print_paper(Context& context, std::string target, std::string ty
     auto request = request_to(http::Verb::get, std::move(target));
     request.headers.emplace_back("Accept", type);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-    if (response.status == 404 && response.body.find("urn:bookstored:") == std::string::npos)
+    if (response.status == 404 && !response.body.contains("urn:bookstored:"))
         throw CommandFailed(problem_text(response) + " (A frontend older than 0.2.0 has no papers.)");
     require_success(response);
     TextLines sheets;

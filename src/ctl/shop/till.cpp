@@ -140,7 +140,7 @@ awaitable<int> import_cards(Context& context, std::string file, int decimals) {
         auto request = request_to(http::Verb::post, "/v1/gift-cards", record::to_json(card));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-        const bool exists = response.status == 409 && response.body.find(":card-exists") != std::string::npos;
+        const bool exists = response.status == 409 && response.body.contains(":card-exists");
         if (!exists) require_success(response);
         ++(exists ? known : added);
         sum += exists ? 0 : card.amount;

@@ -78,7 +78,7 @@ void confirm_by_values(Column& column, const Sample& rows, bool has_isbn, Purpos
     const std::string_view name = column.name;
     const std::size_t rank = guessed_rank + column.index;
     const auto has = [&](const auto& fits) { return has_mostly(rows, column.index, fits); };
-    const bool names_isbn = column.key.find("isbn") != std::string::npos;
+    const bool names_isbn = column.key.contains("isbn");
     const auto is_isbn = [&](std::string_view text) {
         return (text.size() >= 13 || names_isbn) && parse_isbn_cell(unwrapped(text), names_isbn).isbn;
     };

@@ -108,7 +108,7 @@ std::string NumberFormat::time_text(double days) const {
     const bool has_noon = letters_.ends_with("am/pm");
     const auto part = [&](const char* twice, long long number) -> std::string {
         if (!has(twice)) return {};
-        return (number < 10 && letters_.find(twice) != std::string::npos ? "0" : "") + std::to_string(number);
+        return (number < 10 && letters_.contains(twice) ? "0" : "") + std::to_string(number);
     };
     const long long hour = has_noon ? (hours + 11) % 12 + 1 : counts_hours_ ? hours : hours % 24;
     std::string text = join({part("hh", hour), part("mm", seconds / 60 % 60), part("ss", seconds % 60)}, ":");

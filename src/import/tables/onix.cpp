@@ -82,8 +82,7 @@ std::string title_of(const XmlElement& detail) {
         join({title_text(title_at(detail, "02")), title_text(title_at(detail, "03"))}, ": ");
     if (collection.empty() && is_number) collection = title_text(title_at(detail.child("collection"), "02"));
     const std::string whole = join({collection, own}, is_number ? " " : ": ");
-    if (own.find(collection) == std::string::npos && whole.size() <= base::limits::title_bytes_max)
-        own = whole;
+    if (!own.contains(collection) && whole.size() <= base::limits::title_bytes_max) own = whole;
     const XmlElement& series = detail.child("series");
     return std::string(
         first_of({own, title_text(with_code(detail.all("title"), "titletype", "01 00")), title_text(detail),

@@ -90,7 +90,7 @@ bool Table::has_code(const TextRecord& row) const {
             return true;
         if (is_among(columns_.field_at(i), "id isbn barcode sku") && !has_any_part(text, "@ : /") &&
             std::ranges::any_of(text, is_digit) &&
-            (text.find(' ') == std::string_view::npos || std::ranges::count_if(text, is_ascii_letter) < 2))
+            (!text.contains(' ') || std::ranges::count_if(text, is_ascii_letter) < 2))
             return !has_isbns_ || parse_isbn_cell(text, false).isbn || has_isbn(row) ||
                    !(has_cents(text) || mentions(whole_text(row), word_list("charges")));
         if (is_among(columns_.field_at(i), "isbn barcode") &&

@@ -313,8 +313,8 @@ private:
                                       std::ranges::any_of(text, is_digit) &&
                                       mentions(text, word_list("parcel-missing"));
             const auto is_named = [&, key = key_of(whole_text(row))](const std::string& title) {
-                return key.find(title) != std::string::npos &&
-                       std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1;
+                return key.contains(title) && std::ranges::count_if(title, is_ascii_letter) > 5 &&
+                       titles_.count(title) == 1;
             };
             if (std::ranges::any_of(titles_, is_named) ||
                 (options_.purpose == Purpose::prices

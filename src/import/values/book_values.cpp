@@ -262,7 +262,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
                           "currency");
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
     if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
-        sign = digits.find(',') == std::string::npos ? ',' : '.';
+        sign = !digits.contains(',') ? ',' : '.';
     auto value = parse_grouped(digits, options_.decimals, sign);
     if (const auto parts = split(digits, ".,");
         !value && parts.size() == 2 && !parts[0].empty() && !parts[1].empty() &&
@@ -276,8 +276,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
             options_.decimals);
     }
     if (!value) {
-        const bool is_ambiguous =
-            sign == 0 && parse_grouped(digits, 0, digits.find(',') == std::string::npos ? ',' : '.');
+        const bool is_ambiguous = sign == 0 && parse_grouped(digits, 0, !digits.contains(',') ? ',' : '.');
         return refuse(std::string(is_ambiguous ? " may have thousands or a fraction" : "") + ": allowed is " +
                           allowed_price(options_.decimals),
                       is_ambiguous ? "ambiguous-number" : "invalid");
@@ -444,7 +443,7 @@ std::string BookValues::defaults_option(const std::vector<std::string>& fields) 
     for (const std::string& field : fields)
         parts.push_back(field == "topic" ? "topic=books" : "price=" + price);
     const std::string option = "--defaults=" + join(parts, ",");
-    return option.find(' ') == std::string::npos ? option : '"' + option + '"';
+    return !option.contains(' ') ? option : '"' + option + '"';
 }
 
 std::vector<FileNote> BookValues::topic_warnings() const {

@@ -218,7 +218,7 @@ bool RowMapper::complete_wix(const TextRecord& row, const TextRecord* next, RawB
         return key_of(join(texts_of(one, "type"), "")) == "variant";
     };
     const std::string cover(split(book.text("cover"), ";").front());
-    const bool is_name = !cover.empty() && cover.find('/') == std::string::npos;
+    const bool is_name = !cover.empty() && !cover.contains('/');
     set_cell(book, "cover", is_name ? "https://static.wixstatic.com/media/" + cover : cover);
     if (book.text("sale").find_first_of("123456789") != std::string_view::npos)
         notes_.count("sale-price", book.line, "the regular price is taken, not the sale price");

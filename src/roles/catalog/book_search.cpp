@@ -36,7 +36,7 @@ bool names_author(std::string entry, const std::string& key) {
     boost::split(names, entry, [](char c) { return c == ';'; });
     boost::split(listed, entry, [](char c) { return c == ';' || c == ','; });
     return std::ranges::any_of(names, is_author) ||
-           (key.find(' ') != std::string::npos && std::ranges::any_of(listed, is_author));
+           (key.contains(' ') && std::ranges::any_of(listed, is_author));
 }
 
 /// Parses the book's details only if they have the name's last ASCII letters somewhere, in any case.

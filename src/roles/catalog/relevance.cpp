@@ -89,7 +89,7 @@ Volume Volume::of(std::string_view text) {
     const auto numeral = std::ranges::find(numerals, last_word()) - numerals.begin();
     const bool is_spelt = digits == text.size() && numeral < std::ssize(numerals);
     if (is_spelt) name.resize(std::min(name.size(), name.rfind(' ')));
-    const bool is_marked = has_phrase(volume_words, last_word()) || text.find('#') != std::string_view::npos;
+    const bool is_marked = has_phrase(volume_words, last_word()) || text.contains('#');
     double number = static_cast<double>(numeral % 10 + 1);
     const char* const end = text.data() + text.size();
     const auto read = std::from_chars(text.data() + digits, end, number);
@@ -195,9 +195,7 @@ std::optional<std::uint64_t> Relevance::series_rank(const StoredBook& book) cons
         if (!volume.tenths) continue;
         const std::string& name =
             names_volume() && volume.tenths == volume_.tenths ? volume_.series : series_;
-        if (!has_phrase(volume.series, name) ||
-            (volume.series != name && name.find(' ') == std::string::npos))
-            continue;
+        if (!has_phrase(volume.series, name) || (volume.series != name && !name.contains(' '))) continue;
         return first_rank(volume.is_marked || part != title ? Match::series : Match::numbered) +
                (volume.series == name ? 0 : ranks_per_kind / 2) + *volume.tenths;
     }

@@ -102,7 +102,7 @@ public:
     bool matches(std::string_view text) const {
         std::string name = folded(text, spellings[0]);
         if (!base::is_ascii(text)) name += " " + folded(text, spellings[1]);
-        const auto occurs = [&](const std::string& word) { return name.find(word) != std::string::npos; };
+        const auto occurs = [&](const std::string& word) { return name.contains(word); };
         return std::ranges::any_of(choices_,
                                    [&](const auto& words) { return std::ranges::all_of(words, occurs); });
     }
@@ -129,8 +129,7 @@ private:
     /// Either number may have a country code that the other lacks.
     bool has_phone(const std::string& stored) const {
         constexpr std::size_t national_digits_min = 7;
-        return stored.find(phone_) != std::string::npos ||
-               (stored.size() >= national_digits_min && phone_.ends_with(stored));
+        return stored.contains(phone_) || (stored.size() >= national_digits_min && phone_.ends_with(stored));
     }
 
     std::string phone_;

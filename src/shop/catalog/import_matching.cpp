@@ -317,9 +317,8 @@ bool names_used_state(const std::string& condition) {
     constexpr std::array grades{" fine ", " good ",       " vg ",          " fair ",     " poor ",
                                 " worn ", " acceptable ", " collectible ", " like new ", " as new ",
                                 " gut",   " akzeptabel ", " wie neu ",     " bon ",      " comme neuf "};
-    return is_special_copy(copy) || std::ranges::any_of(grades, [&](const char* grade) {
-               return words.find(grade) != std::string::npos;
-           });
+    return is_special_copy(copy) ||
+           std::ranges::any_of(grades, [&](const char* grade) { return words.contains(grade); });
 }
 
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title) {

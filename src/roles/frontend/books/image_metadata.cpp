@@ -70,7 +70,7 @@ std::string kept_png_parts(std::string_view& rest) {
     rest.remove_prefix(8);
     for (std::size_t size = 0; (size = 12 + number_at(rest, 0, 4, true)) <= rest.size();) {
         const std::string_view type = rest.substr(4, 4);
-        if (drawn.find(type) != std::string_view::npos) kept += rest.substr(0, size);
+        if (drawn.contains(type)) kept += rest.substr(0, size);
         rest.remove_prefix(type == "IEND" ? rest.size() : size);
     }
     return kept;
@@ -104,7 +104,7 @@ std::optional<std::string> without_metadata(std::string_view file) {
                        : type == "image/png" ? kept_png_parts(file)
                                              : kept_webp_parts(file);
     for (const std::string_view sign : {"Exif\0"sv, "eXIf"sv, "EXIF"sv, "ns.adobe.com"sv})
-        if (file.find(sign) != std::string_view::npos) return std::nullopt;
+        if (file.contains(sign)) return std::nullopt;
     kept.append(file);
     if (shop::image_type(kept) != type) return std::nullopt;
     return kept;

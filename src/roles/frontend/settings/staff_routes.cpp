@@ -79,7 +79,7 @@ Handling list_staff(const RouteContext& context, http::Request& request) {
 Handling invite_employee(const RouteContext& context, http::Request& request, json::Invitation invitation) {
     const std::string& name = invitation.name;
     // The name is a segment of the path that removes the person.
-    if (name.find('/') != std::string::npos || name == "." || name == "..")
+    if (name.contains('/') || name == "." || name == "..")
         co_return http::problem(400, "name must not have a slash, and must not be one or two dots");
     if (invitation.role.empty()) {
         CO_TRY(view, co_await context.settings.read(request.deadline));

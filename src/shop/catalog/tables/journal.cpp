@@ -54,7 +54,7 @@ std::vector<ItemId> Entry::items() const {
     found.reserve(stock.size());
     for (const StockDelta& change : stock)
         found.push_back(change.item);
-    if (book && std::ranges::find(found, book->id) == found.end()) found.push_back(book->id);
+    if (book && !std::ranges::contains(found, book->id)) found.push_back(book->id);
     return found;
 }
 
