@@ -121,7 +121,8 @@ function(bookstore_executable name)
   target_compile_definitions(${name} PRIVATE BOOKSTORED_VERSION="${BOOKSTORED_VERSION}")
   target_link_libraries(${name} PRIVATE bookstore_${ARG_LAYER} bookstore_options)
   # A package brings GCC's libstdc++ in this folder, because that of Debian 12 and 13 is too old (scripts/package).
-  set_target_properties(${name} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/${name} BUILD_WITH_INSTALL_RPATH ON)
+  set_target_properties(${name} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/${name} BUILD_WITH_INSTALL_RPATH ON
+                                           INSTALL_RPATH_USE_LINK_PATH ON)
   if(MOLD AND CMAKE_BUILD_TYPE STREQUAL Debug)
     target_link_options(${name} PRIVATE -fuse-ld=mold)
   endif()

@@ -134,5 +134,5 @@ set_tests_properties(links PROPERTIES LABELS style)
 
 add_test(NAME format WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
          COMMAND find include scripts src tests cmake -name node_modules -prune -o -name *.[ch]pp
-                 -exec clang-format-19 --dry-run -Werror {} +)
+                 -exec clang-format-22 --dry-run -Werror {} +)
 set_tests_properties(format PROPERTIES LABELS style PROCESSORS 4)

@@ -311,7 +311,7 @@ class HollowPages(unittest.TestCase):
                               'shop.html': f'<script src="shop-{hash}.js"></script>{html}'}.items():
             (top / 'src/web/a' / name).write_text(content)
         (top / 'CMakeLists.txt').write_text(
-            f'cmake_minimum_required(VERSION 3.25)\nproject(probe NONE)\ninclude([[{TOP}/cmake/Layers.cmake]])\n'
+            f'cmake_minimum_required(VERSION 4.4)\nproject(probe NONE)\ninclude([[{TOP}/cmake/Layers.cmake]])\n'
             'function(embedded_source)\nendfunction()\nbookstore_embed_folder(layer src/web/a scope::files)\n')
         subprocess.run(['cmake', '-B', 'build', '-G', 'Ninja', f'-DBOOKSTORE_HOLLOW_PAGES={hollow}'], cwd=top,
                        check=True, capture_output=True, timeout=TIMEOUT_S)

@@ -7,7 +7,7 @@ import unittest
 from support.paths import odd_folder
 from support.shop import TIMEOUT_S, TOP
 
-PROJECT = '''cmake_minimum_required(VERSION 3.25)
+PROJECT = '''cmake_minimum_required(VERSION 4.4)
 project(probe CXX)
 include(${TOOLCHAIN})
 add_executable(probe probe.cpp)

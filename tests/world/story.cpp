@@ -44,7 +44,7 @@ Story::Story(const Stage& stage)
     for (std::size_t item = 1; item <= title_count; ++item)
         accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
     open_counter();
-    for (std::size_t item = 1; Title & title : reality_.titles) {
+    for (std::size_t item = 1; Title& title : reality_.titles) {
         title.buy(std::exchange(title.shelf, 0), title.price * 3 / 5);
         send("PATCH", filled("/v1/books/$/supply", item++),
              filled(R"({"purchase_price": $})", title.outlay.price));

@@ -377,7 +377,7 @@ void Simulation::pass_second_trouble(unsigned slow_machine) {
     trace("host " + std::to_string(other) + " " + kind + " for " + in_ms(time));
     seen_.quiet_until = schedule_.now() + time;
     if (kind == "is down")
-        for (const bool power_cut = one_in(2); Host * host : processes_of(other))
+        for (const bool power_cut = one_in(2); Host* host : processes_of(other))
             host->crash(power_cut);
     if (kind == "is cut off")
         for_each_link(other, {}, [this](HostId from, HostId to) { network_.cut(from, to); });

@@ -92,7 +92,7 @@ TEST_CASE("other files, and images beyond the limits, are refused", "[api][image
 TEST_CASE("only images that are unused and old are removed", "[api][images]") {
     Shop shop;
     std::vector<std::string> urls(8);
-    for (int number = 0; std::string & url : urls)
+    for (int number = 0; std::string& url : urls)
         url = upload(shop, jpeg(number++));
     shop.staff.patch("/v1/books/1", filled(R"({"cover": $})", urls[7])).expect(200);
     shop.staff.patch("/v1/books/1", filled(R"({"cover": $})", urls[0])).expect(200);
@@ -121,7 +121,7 @@ TEST_CASE("many requests for images take turns, and a long removal continues in 
     constexpr int count = 80;
     for (const bool reads : {false, true}) {
         std::vector<Pending> requests(count);
-        for (int number = 0; Pending & request : requests) {
+        for (int number = 0; Pending& request : requests) {
             const std::string file = jpeg(number++, shop::image_bytes_max);
             request = reads ? shop.guest.begin("GET", "/images/" + shop::image_hash(file))
                             : shop.staff.begin("POST", "/v1/images", file);
