@@ -38,6 +38,7 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
     add_compile_options(-mbranch-protection=standard)
   endif()
   add_link_options(LINKER:-z,relro,-z,now)
+  add_link_options(LINKER:--as-needed,--build-id,--enable-new-dtags) # defaults of Debian's GCC, but not of every other
   # Leaving out these passes shortens the build. tests/bench/builds compares the speed of two builds.
   add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns2;-fno-ipa-icf;-fno-ipa-modref;-fno-gcse>"
                       "$<$<CXX_COMPILER_ID:GNU>:-fno-rerun-cse-after-loop;-fno-devirtualize-speculatively>")
