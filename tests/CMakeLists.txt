@@ -11,7 +11,10 @@ target_include_directories(test_options INTERFACE ${CMAKE_SOURCE_DIR}/tests ${CM
 target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0> -U_FORTIFY_SOURCE
                        -fno-stack-protector $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
 target_compile_options(test_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>) # no calls of std::move
-target_link_libraries(test_options INTERFACE bookstore_options)
+# Catch2's macros use __COUNTER__. The option has a target of its own because it must come after -Wpedantic.
+add_library(catch_options INTERFACE)
+target_compile_options(catch_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
+target_link_libraries(test_options INTERFACE bookstore_options catch_options)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
