@@ -143,6 +143,17 @@ class Setup(unittest.TestCase):
             self.assertNotIn('called apt-get', said)
         self.assertEqual((0, ''), self.setup_with(gcc_version='17.1.0', cmake_version='4.10.0', cmake=''))
 
+    def test_the_quick_build_does_not_need_clang(self):
+        def without(package):
+            return self.setup_with(dpkg_query='', apt_get='', apt_cache=f'[ "$2" = {package} ] || echo "  Candidate: 1"')
+        status, said = without('clang-22')
+        self.assertEqual(0, status, said)
+        self.assertRegex(said, r'the quick build uses GCC.*\n.*installing with apt-get:.* libicu-dev')
+        self.assertNotRegex(said, 'installing.*clang')
+        status, said = without('libicu-dev')
+        self.assertEqual(1, status)
+        self.assertIn('no package libicu-dev', said)
+
     def test_it_completes_a_newer_boost(self):
         status, said = self.setup_with(dpkg_query='echo install ok installed libboost1.88-dev', apt_get='')
         self.assertEqual(0, status, said)
