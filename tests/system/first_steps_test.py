@@ -145,7 +145,8 @@ class Setup(unittest.TestCase):
 
     def test_the_quick_build_does_not_need_clang(self):
         def without(package):
-            return self.setup_with(dpkg_query='', apt_get='', apt_cache=f'[ "$2" = {package} ] || echo "  Candidate: 1"')
+            offers = f'[ "$2" = {package} ] || echo "  Candidate: 1"'
+            return self.setup_with(dpkg_query='', apt_get='', apt_cache=offers)
         status, said = without('clang-22')
         self.assertEqual(0, status, said)
         self.assertRegex(said, r'the quick build uses GCC.*\n.*installing with apt-get:.* libicu-dev')
