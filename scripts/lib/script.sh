@@ -34,6 +34,17 @@ need_programs() {
     [ -x "$bin/bookstored" ] || fail "the programs are not built; run: scripts/build dev bookstored bookstorectl"
 }
 
+# need_version NAME WANTED FOUND
+need_version() {
+    printf '%s\n' "$2" "$3" | sort --version-sort --check=quiet ||
+        fail "the build needs $1 $2 or later, but finds ${3:-none}. On Debian, scripts/install-toolchain installs it."
+}
+
+need_toolchain() {
+    need_version GCC 16 "$("${CXX:-c++}" -dumpversion 2>/dev/null)"
+    need_version CMake 4.4 "$(cmake --version 2>/dev/null | sed -n 's/^cmake version //p')"
+}
+
 for argument; do
     case $argument in -h | --help) show_help && exit 0 ;; esac
 done

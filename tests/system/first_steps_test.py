@@ -155,6 +155,20 @@ class Setup(unittest.TestCase):
         self.assertEqual(1, status)
         self.assertIn('no package libicu-dev', said)
 
+    def test_a_toolchain_replaces_no_command_and_needs_a_debian_system(self):
+        root = odd_folder(self)
+        done = run(TOP / 'scripts/install-toolchain', root)
+        self.assertEqual(1, done.returncode)
+        self.assertIn('there is no Debian system', done.stdout)
+        for name in ('etc/debian_version', 'usr/local/bin/cmake'):
+            (root / name).parent.mkdir(parents=True)
+            (root / name).write_text('mine')
+        done = run(TOP / 'scripts/install-toolchain', root)
+        self.assertEqual(1, done.returncode)
+        self.assertIn('cmake is in the way', done.stdout)
+        self.assertEqual('mine', (root / 'usr/local/bin/cmake').read_text())
+        self.assertFalse((root / 'opt').exists())
+
     def test_it_completes_a_newer_boost(self):
         status, said = self.setup_with(dpkg_query='echo install ok installed libboost1.88-dev', apt_get='')
         self.assertEqual(0, status, said)
