@@ -53,6 +53,8 @@ set(BOOKSTORE_FILE_BY_FILE "" CACHE STRING "Layers that are compiled file by fil
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
 find_program(MOLD mold) # links the tests and unoptimised programs sooner
+# Debian 13's mold cannot read the script with which GCC links libatomic, and no program needs that library.
+add_link_options($<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_SOURCE_DIR MATCHES "[$]") # ccache takes a $ in CCACHE_BASEDIR for a variable
   # Precompiled headers are hashed by content; without these a second build directory or checkout shares nothing.
