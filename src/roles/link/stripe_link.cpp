@@ -219,8 +219,12 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
                                    base::TimePoint deadline) {
     if (!order) {
         if (!refund.failed) co_return base::result<void>();
+        // A restore may have lost the refund's entry, and a later entry may rely on that refund. Without a
+        // number, the failure counts for the payment's last refund.
+        CO_TRY(journal, co_await journal_status(deadline));
+        const shop::EntryNumber entry = refund.entry < journal.restored ? shop::EntryNumber{} : refund.entry;
         shop::CatalogCommand command = shop::ChangeStrayPayment{
-            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, refund.entry, author()};
+            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, entry, author()};
         const auto outcome = co_await shop_.propose(std::move(command), deadline);
         co_return outcome ? base::result<void>() : outcome.error();
     }

@@ -85,6 +85,29 @@ TEST_CASE_METHOD(StripeShop, "two payments for the last copy become one order an
     CHECK(stock(2) == 0);
 }
 
+TEST_CASE_METHOD(StripeShop, "a refund that a restore has lost can still fail, and the staff learns of it",
+                 "[api][stripe]") {
+    const Answer late = begin_checkout(2);
+    shop.staff.remove(late.header("Location") + "?force=true").expect(204);
+    shop.staff.patch("/v1/books/2", R"({"stock": 0})").expect(200);
+    shop.back_up();
+    REQUIRE(pay(late));
+    shop.run_for(base::seconds(10));
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded", "reason": "late"}]})");
+    REQUIRE(refunds(late) == "[900]");
+
+    REQUIRE(stripe.fail_refund(session(late).id, session(late).refunds.at(0).id, shop.now()));
+    shop.run_for(base::seconds(10));
+    shop.staff.get("/v1/payments")
+        .expect(200, R"({"payments": [{"status": "unmatched", "reason": "refund_failed"}]})");
+    shop.staff.post("/v1/payments/" + session(late).payment_id + "/refund").expect(200);
+    shop.run_for(base::seconds(10));
+    shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded"}]})");
+    CHECK(session(late).refunds.size() == 2);
+}
+
 TEST_CASE_METHOD(StripeShop, "an amount below Stripe's minimum reserves nothing", "[api][stripe]") {
     check_out(shop, card_cart(3)).expect(422, R"({"type": "urn:bookstored:payment-refused"})");
     CHECK(stock(3) == 5);
