@@ -219,8 +219,8 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
                                    base::TimePoint deadline) {
     if (!order) {
         if (!refund.failed) co_return base::result<void>();
-        // A restore may have lost the refund's entry, and a later entry may rely on that refund. Without a
-        // number, the failure counts for the payment's last refund.
+        // A restore may have lost this refund's entry, and a later entry may rely on the refund. Entry number
+        // 0 applies the failure to the payment's last refund.
         CO_TRY(journal, co_await journal_status(deadline));
         const shop::EntryNumber entry = refund.entry < journal.restored ? shop::EntryNumber{} : refund.entry;
         shop::CatalogCommand command = shop::ChangeStrayPayment{
@@ -256,6 +256,18 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
     co_return base::result<void>();
 }
 
+Call<bool> StripeLink::is_stray_given_up(shop::Entry entry, base::TimePoint deadline) {
+    for (FindStrayPayments wanted;;) {
+        CO_TRY(page, co_await shop_.ask(method::find_stray_payments, wanted, deadline));
+        const auto stray =
+            std::ranges::find(page.payments, entry.payment_id, &shop::StrayPayment::payment_id);
+        if (stray != page.payments.end())
+            co_return stray->status != shop::stray_status::refunded || stray->refund > entry.number;
+        if (page.payments.size() < FindStrayPayments::count_max) co_return false;
+        wanted.after = page.payments.back().id;
+    }
+}
+
 Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = entry.payment_id};
     CO_TRY(known, co_await shop_.read(wanted, deadline));
@@ -263,7 +275,12 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     const bool is_test = known.order ? known.order->is_test() : entry.is_test();
     if (is_test && !is_test_mode(shop_.context().config)) co_return base::result<void>();
     // The staff returns the money of a failed refund, so a new leader must not try it again.
-    if (!is_given_up(known.order, entry.number)) {
+    bool has_failed = is_given_up(known.order, entry.number);
+    if (entry.order == shop::OrderNumber{}) {
+        CO_TRY(given_up, co_await is_stray_given_up(entry, deadline));
+        has_failed = given_up;
+    }
+    if (!has_failed) {
         CO_TRY(refund, co_await make_refund(entry, known.order, deadline));
         if (!refund.failed && !refund.pending) co_return base::result<void>();
         if (refund.failed)
@@ -271,11 +288,12 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
                                {{"entry", number(entry.number)}, {"reason", client_.problem()}});
         const auto noted = co_await note_refund(known.order, refund, deadline);
         if (!noted) co_return noted;
-        // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
-        if (!known.order && refund.failed) {
-            const auto left = co_await review_stray(entry.payment_id, deadline);
-            if (!left && left.error() != Errc::invalid_argument) co_return left;
-        }
+        has_failed = refund.failed;
+    }
+    // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
+    if (!known.order && has_failed) {
+        const auto left = co_await review_stray(entry.payment_id, deadline);
+        if (!left && left.error() != Errc::invalid_argument) co_return left;
     }
     // An earlier request for this refund may have succeeded meanwhile.
     const auto reviewed = co_await review_refunds(entry.payment_id, deadline);

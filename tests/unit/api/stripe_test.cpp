@@ -85,7 +85,7 @@ TEST_CASE_METHOD(StripeShop, "two payments for the last copy become one order an
     CHECK(stock(2) == 0);
 }
 
-TEST_CASE_METHOD(StripeShop, "a refund that a restore has lost can still fail, and the staff learns of it",
+TEST_CASE_METHOD(StripeShop, "the staff learns of a failed refund whose entry a restore has lost",
                  "[api][stripe]") {
     const Answer late = begin_checkout(2);
     shop.staff.remove(late.header("Location") + "?force=true").expect(204);
@@ -93,15 +93,20 @@ TEST_CASE_METHOD(StripeShop, "a refund that a restore has lost can still fail, a
     shop.back_up();
     REQUIRE(pay(late));
     shop.run_for(base::seconds(10));
-    shop.restore();
-    shop.run_for(base::seconds(10));
-    shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded", "reason": "late"}]})");
+    const auto restore = [&] {
+        shop.restore();
+        shop.run_for(base::seconds(10));
+    };
+    const bool fails_first = GENERATE(false, true);
+    if (!fails_first) restore();
     REQUIRE(refunds(late) == "[900]");
-
     REQUIRE(stripe.fail_refund(session(late).id, session(late).refunds.at(0).id, shop.now()));
     shop.run_for(base::seconds(10));
+    if (fails_first) restore();
     shop.staff.get("/v1/payments")
         .expect(200, R"({"payments": [{"status": "unmatched", "reason": "refund_failed"}]})");
+    CHECK(session(late).refunds.size() == 1); // the staff may pay by hand, so the shop must not
+
     shop.staff.post("/v1/payments/" + session(late).payment_id + "/refund").expect(200);
     shop.run_for(base::seconds(10));
     shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded"}]})");
