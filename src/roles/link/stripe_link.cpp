@@ -256,14 +256,14 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
     co_return base::result<void>();
 }
 
-Call<bool> StripeLink::is_stray_given_up(shop::Entry entry, base::TimePoint deadline) {
+Call<std::optional<shop::StrayPayment>> StripeLink::find_stray(std::string payment_id,
+                                                               base::TimePoint deadline) {
+    std::optional<shop::StrayPayment> found;
     for (FindStrayPayments wanted;;) {
         CO_TRY(page, co_await shop_.ask(method::find_stray_payments, wanted, deadline));
-        const auto stray =
-            std::ranges::find(page.payments, entry.payment_id, &shop::StrayPayment::payment_id);
-        if (stray != page.payments.end())
-            co_return stray->status != shop::stray_status::refunded || stray->refund > entry.number;
-        if (page.payments.size() < FindStrayPayments::count_max) co_return false;
+        const auto stray = std::ranges::find(page.payments, payment_id, &shop::StrayPayment::payment_id);
+        if (stray != page.payments.end()) found = *stray;
+        if (found || page.payments.size() < FindStrayPayments::count_max) co_return found;
         wanted.after = page.payments.back().id;
     }
 }
@@ -277,8 +277,10 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     // The staff returns the money of a failed refund, so a new leader must not try it again.
     bool has_failed = is_given_up(known.order, entry.number);
     if (entry.order == shop::OrderNumber{}) {
-        CO_TRY(given_up, co_await is_stray_given_up(entry, deadline));
-        has_failed = given_up;
+        CO_TRY(stray, co_await find_stray(entry.payment_id, deadline));
+        const shop::StrayPayment now = stray.value_or(shop::StrayPayment());
+        has_failed =
+            stray.has_value() && (now.status != shop::stray_status::refunded || now.refund > entry.number);
     }
     if (!has_failed) {
         CO_TRY(refund, co_await make_refund(entry, known.order, deadline));

@@ -51,8 +51,8 @@ private:
     Call<ReadOrderAnswer> review_refunds(std::string payment_id, base::TimePoint deadline);
     /// Commits the money of a stray payment that has left the account.
     Call<void> review_stray(std::string payment_id, base::TimePoint deadline);
-    /// Whether the refund that `entry` asks for, of a stray payment, counts as failed.
-    Call<bool> is_stray_given_up(shop::Entry entry, base::TimePoint deadline);
+    /// Returns nothing if the catalog has no such stray payment.
+    Call<std::optional<shop::StrayPayment>> find_stray(std::string payment_id, base::TimePoint deadline);
     /// The part of the entry's refund that is still to be paid out: refunds in `earlier` whose entries a
     /// restore has lost cover the rest.
     Call<std::int64_t> uncovered(shop::Entry entry, std::optional<shop::OrderView> order,
