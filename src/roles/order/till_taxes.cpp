@@ -15,7 +15,7 @@ std::int64_t gross_at(const Taxes& taxes, const std::string& rate) {
     return found == taxes.end() ? 0 : found->gross;
 }
 
-/// Multiplies the row by `part` / `whole`, which is limited to the range from 0 to 1.
+/// Multiplies the row by `part` / `whole`, with that ratio clamped to [0, 1].
 shop::InvoiceTax scaled(shop::InvoiceTax row, std::int64_t part, std::int64_t whole) {
     for (std::int64_t* money : {&row.gross, &row.amount})
         *money =
@@ -32,14 +32,22 @@ Taxes scaled_to(Taxes rows, std::int64_t gross) {
     return rows;
 }
 
+std::int64_t payments_of(const shop::OrderView& order) {
+    return order.received() + order.kept_surplus();
+}
+
 std::int64_t money_of(const shop::OrderView& order) {
     return order.refundable() + order.kept_surplus();
 }
 
-Taxes taxes_of(const shop::OrderView& order) {
+/// All money of the order by rate. `late` is TillShare::late.
+Taxes taxes_of(const shop::OrderView& order, std::int64_t late) {
     Taxes taxes;
     for (const shop::Share& share : shop::held_by_rate(order))
         add_taxes(taxes, {{.rate = share.rate, .amount = share.tax, .gross = share.gross}});
+    if (const std::int64_t taxable = std::max<std::int64_t>(money_of(order) - late, 0);
+        late > 0 && gross_of(taxes) > taxable)
+        taxes = scaled_to(std::move(taxes), taxable);
     add_taxes(taxes, {{.rate = "", .gross = money_of(order) - gross_of(taxes)}});
     return taxes;
 }
@@ -80,22 +88,22 @@ void add_taxes(Taxes& sums, const Taxes& more, std::int64_t sign) {
     std::erase_if(sums, [](const shop::InvoiceTax& row) { return row.gross == 0 && row.amount == 0; });
 }
 
-Taxes share_after(Taxes share, const shop::OrderView& before, const shop::OrderView& after, TillMoney money) {
-    const Taxes former = taxes_of(before);
-    Taxes change = taxes_of(after);
+TillShare share_after(TillShare share, const shop::OrderView& before, const shop::OrderView& after,
+                      TillMoney money) {
+    const Taxes former = taxes_of(before, share.late);
+    share.late = before.is_cancelled() && after.is_cancelled()
+                     ? std::max<std::int64_t>(share.late + payments_of(after) - payments_of(before), 0)
+                     : 0;
+    Taxes change = taxes_of(after, share.late);
     add_taxes(change, former, -1);
     if (money == TillMoney::stays) {
-        if (money_of(after) == money_of(before)) follow_correction(share, former, std::move(change));
+        if (money_of(after) == money_of(before)) follow_correction(share.taxes, former, std::move(change));
         return share;
     }
-    if (money == TillMoney::moves) {
-        share = counted_part(std::move(share), before);
-        // A payment for a cancelled order buys nothing, so it has no tax.
-        if (after.is_cancelled() && gross_of(change) > 0) change = {{.rate = "", .gross = gross_of(change)}};
-    }
-    add_taxes(share, change);
-    // Money that never came or left has no tax, even if the rates have changed since it was entered.
-    if (money == TillMoney::is_undone && gross_of(share) == 0) share.clear();
+    if (money == TillMoney::moves) share.taxes = counted_part(std::move(share.taxes), before);
+    add_taxes(share.taxes, change);
+    // If an undoing leaves the tills none of the order's money, drop the tax that corrections have left.
+    if (money == TillMoney::is_undone && gross_of(share.taxes) == 0) share.taxes.clear();
     return share;
 }
 

@@ -32,9 +32,21 @@ enum class TillMoney : std::uint8_t {
     is_undone, ///< an undone payment or refund
 };
 
-/// `share` is the part of the order's money that went through tills. Returns that part after the
-/// order has changed.
-Taxes share_after(Taxes share, const shop::OrderView& before, const shop::OrderView& after, TillMoney money);
+/// The part of an order's money that went through tills.
+struct TillShare {
+    std::string name; ///< the first till that took or refunded this money; tax corrections count there
+    Taxes taxes = {};
+    /// The payments since the order was cancelled. They buy nothing, so they have no tax until it reopens.
+    std::int64_t late = 0;
+    static constexpr auto fields() {
+        return list(field("name", &TillShare::name), field("taxes", &TillShare::taxes),
+                    field("late", &TillShare::late));
+    }
+    bool operator==(const TillShare&) const = default;
+};
+
+TillShare share_after(TillShare share, const shop::OrderView& before, const shop::OrderView& after,
+                      TillMoney money);
 
 /// The share as closings show it. A payment is spread over all rates, but a refund has the rate of its line.
 /// So if a part of the order was paid online, a full refund can leave too much at one rate and too little at

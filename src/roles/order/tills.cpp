@@ -61,23 +61,13 @@ void add_tenders(Till& till, const shop::Entry& entry) {
             (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0));
 }
 
-/// The part of an order's money that went through tills. `name` is the till with the first payment or refund
-/// that still counts. It gets the changes of tax that come without a till's money.
-struct TillShare {
-    std::string name;
-    Taxes taxes = {};
-    static constexpr auto fields() {
-        return list(field("name", &TillShare::name), field("taxes", &TillShare::taxes));
-    }
-};
-
 /// Stores the order's new share, and returns the change of its taxed rows for a till.
 Taxes change_share(LedgerTables& tables, const TillShare& former, const shop::OrderView& before,
                    const shop::OrderView& after, TillMoney money) {
-    const TillShare share{former.name, share_after(former.taxes, before, after, money)};
-    if (share.taxes.empty())
+    const TillShare share = share_after(former, before, after, money);
+    if (share.taxes.empty() && share.late == 0)
         tables.sql("DELETE FROM till_shares WHERE number = ?", after.number).run();
-    else if (share.taxes != former.taxes)
+    else if (share != former)
         tables.sql("REPLACE INTO till_shares VALUES(?, ?)", after.number, sealed(share)).run();
     Taxes change = counted_part(share.taxes, after);
     add_taxes(change, counted_part(former.taxes, before), -1);

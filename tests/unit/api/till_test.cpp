@@ -219,8 +219,25 @@ TEST_CASE_METHOD(Till, "a payment for a cancelled order has no tax", "[api][till
     post("cancellation", "{}").expect(200);
     post("payment", R"({"method": "cash", "amount": 500})").expect(200);
     shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 500, "tax": []})");
-    post("returns", R"({"lines": [], "refund": 500})").expect(201);
+    post("returns", R"({"lines": [], "refund": 200})").expect(201);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 300, "tax": []})");
+    post("returns", R"({"lines": [], "refund": 300})").expect(201);
     shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0, "tax": []})");
+    post("undo").expect(200);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 300, "tax": []})");
+}
+
+TEST_CASE_METHOD(Till, "a deposit for a lapsed order gets its tax when the order reopens", "[api][till]") {
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    post("cancellation", R"({"reason": "unpaid"})").expect(200);
+    shop.staff.patch("/v1/books/2", R"({"stock": 0})").expect(200);
+    post("payment", R"({"method": "cash", "amount": 500})").expect(200, R"({"status": "cancelled"})");
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 500, "tax": []})");
+    shop.staff.patch("/v1/books/2", R"({"stock": 1})").expect(200);
+    post("payment", R"({"method": "cash", "amount": 1760})").expect(200, R"({"status": "open"})");
+    shop.staff.get("/v1/tills/main")
+        .expect(200, R"({"expected": 2260, "tax": [{"rate": "19", "gross": 1190, "amount": 190},
+                                                   {"rate": "7", "gross": 1070, "amount": 70}]})");
 }
 
 TEST_CASE_METHOD(Till, "a refunded deposit leaves no tax, although a price was lowered", "[api][till]") {
