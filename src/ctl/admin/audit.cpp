@@ -22,19 +22,8 @@ namespace json = boost::json;
 /// A replica's version changed between two of its pages.
 class VersionChanged : public std::exception {};
 
-/// A replica of an earlier release shows no status.
-struct AuditedOrder : shop::OrderView {
-    static constexpr auto fields() {
-        return []<typename... Slots>(record::List<Slots...> all) {
-            const auto relax = [](auto& one) { one.rules.optional |= one.name == "status"; };
-            (relax(static_cast<Slots&>(all).field), ...);
-            return all;
-        }(OrderView::fields());
-    }
-};
-
 struct AuditedOrders {
-    std::vector<AuditedOrder> orders;
+    std::vector<shop::OrderView> orders;
     std::optional<shop::OrderNumber> next;
     std::vector<shop::OrderNumber> lost_customers;
     std::vector<std::uint64_t> versions;
@@ -232,9 +221,8 @@ private:
             auto page = parse<AuditedOrders>(answer);
             for (std::size_t i = 0; i < std::min(page.orders.size(), page.versions.size()); ++i)
                 page.orders[i].version = page.versions[i];
-            for (shop::OrderView& order : page.orders) {
+            for (const shop::OrderView& order : page.orders) {
                 if (order.number > last.order) break;
-                if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::OrderLine& line : order.lines)
                     if (!line.untracked) contents.copies[number(line.item)] += line.quantity;

@@ -154,7 +154,7 @@ std::string_view broken_queue_rule(const shop::Entry& entry, const shop::OrderVi
 
 /// `status "open", not "completed"`, for each member that differs.
 std::string differing_members(const shop::OrderView& shown, shop::OrderView explained) {
-    if (!shown.balance) explained.strip_derived(); // the replica has an earlier release
+    if (!shown.balance) explained.strip_derived(); // orders from below level 10 lack these members
     if (!shown.tendered) explained.drop_outdated_change();
     std::string text;
     record::for_each_field<shop::OrderView>([&]<typename F>(F) {

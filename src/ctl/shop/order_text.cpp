@@ -19,15 +19,6 @@ using boost::asio::awaitable;
 using roles::ShownOrder;
 using TextLines = std::vector<std::string>;
 
-/// A frontend of an earlier release shows no status.
-ShownOrder parse_order(const http::Response& response) {
-    const auto has_status = [](const boost::json::value& json) {
-        return json.as_object().contains("status");
-    };
-    if (with_json(response, has_status)) return parse<ShownOrder>(response);
-    return {shop::OrderView::of(parse<Order>(response))};
-}
-
 std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
     TextTable table({{"ITEM", Align::right},
                      {"TITLE", Align::left},
@@ -237,8 +228,6 @@ awaitable<void> print_paper(Context& context, std::string target, std::string ty
     auto request = request_to(http::Verb::get, std::move(target));
     request.headers.emplace_back("Accept", type);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-    if (response.status == 404 && !response.body.contains("urn:bookstored:"))
-        throw CommandFailed(problem_text(response) + " (A frontend older than 0.2.0 has no papers.)");
     require_success(response);
     TextLines sheets;
     boost::split(sheets, response.body, [](char c) { return c == '\f'; });
@@ -282,7 +271,7 @@ void print_order(Context& context, const http::Response& response, int decimals)
         context.out << response.body << "\n";
         return;
     }
-    const ShownOrder order = parse_order(response);
+    const auto order = parse<ShownOrder>(response);
     decimals = order_decimals(order, decimals);
     const Style& style = context.style;
     context.out << style.bold("Order " + decimal(order.number)) << style.dim("  " + utc_text(order.at))

@@ -74,7 +74,8 @@ TEST_CASE("lookup shows a book, or that it does not exist", "[ctl][commands]") {
 TEST_CASE("an order is shown with its total", "[ctl][commands]") {
     FakeShop shop(answers(200,
                           R"({"order":17,"key":"k","at":"2026-01-31T12:00:00.000Z","lines":[)"
-                          R"({"item":2,"title":"RPCs for Dummies","quantity":2,"cost":200}],"total":400})"));
+                          R"({"item":2,"title":"RPCs for Dummies","quantity":2,"cost":200}],"total":400,)"
+                          R"("status":"completed"})"));
     const Ran ran = at(shop.address(), {"order", "17", "--key=k"});
     CHECK(ran.out == "Order 17  2026-01-31 12:00:00 UTC  key k\n"
                      "ITEM  TITLE             PRICE  COPIES  AMOUNT\n"

@@ -19,7 +19,8 @@ FakeShop::Handler restocks() {
     return answers(200, R"({"books":[)" + rpcs + "]}");
 }
 const std::string order = R"({"order":17,"key":"k","at":"2026-01-31T12:00:00.000Z","lines":[)"
-                          R"({"item":2,"title":"RPCs for Dummies","quantity":2,"cost":200}],"total":400})";
+                          R"({"item":2,"title":"RPCs for Dummies","quantity":2,"cost":200}],"total":400,)"
+                          R"("status":"completed"})";
 
 TEST_CASE("a call that was certainly not executed is tried elsewhere", "[ctl][failover]") {
     for (const Errc refusal : {Errc::unreachable, Errc::not_ready, Errc::overloaded, Errc::stopping}) {
