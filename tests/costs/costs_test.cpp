@@ -65,10 +65,10 @@ TEST_CASE("the types that each purchase and checkout copies do not grow", "[cost
     CHECK(sizeof(shop::Order) <= 96);
     CHECK(sizeof(roles::Purchase) <= 72);
     CHECK(sizeof(roles::PurchaseAnswer) <= 168);
-    CHECK(sizeof(shop::CatalogCommand) <= 2448);
+    CHECK(sizeof(shop::CatalogCommand) <= 2440);
     CHECK(sizeof(shop::CatalogOutcome) <= 816);
     CHECK(sizeof(shop::OrderCommand) <= 672);
-    CHECK(sizeof(shop::Reserve) <= 1072);
+    CHECK(sizeof(shop::Reserve) <= 1064);
     CHECK(sizeof(shop::CheckoutTerms) <= 784);
     CHECK(sizeof(shop::Reservation) <= 240);
     CHECK(sizeof(shop::OrderView) <= 1376);
