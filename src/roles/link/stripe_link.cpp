@@ -292,7 +292,7 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
         if (!noted) co_return noted;
         has_failed = refund.failed;
     }
-    // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
+    // After a failed refund, the staff handles the payment again. Record what has left it meanwhile.
     if (!known.order && has_failed) {
         const auto left = co_await review_stray(entry.payment_id, deadline);
         if (!left && left.error() != Errc::invalid_argument) co_return left;
