@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -93,25 +94,40 @@ awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
 }
 
 /// A corrected tax is no step, so a user who wants to take it back would void its sale. Throws CommandFailed.
-awaitable<void> refuse_unmeant_void(Context& context) {
-    const roles::ShownOrder order = co_await fetch_shown_order(context);
-    if (!order.at_counter || order.undoes != shop::step_kind::shipment) co_return;
+awaitable<void> refuse_unmeant_void(Context& context, shop::OrderNumber sale) {
     const http::Response response =
-        co_await fetch(context.shop, "/v1/journal?limit=1000&order=" + decimal(order.number));
+        co_await fetch(context.shop, "/v1/journal?limit=1000&order=" + decimal(sale));
     if (std::ranges::count(parse<EntryPage>(response).entries, shop::entry_type::tax_changed,
                            &shop::Entry::type) > 0)
         throw CommandFailed("only the whole sale is left to undo: add --void to void it, or correct its tax "
                             "again with `adjust --tax-class`");
 }
 
+/// The money that the clerk returns for a voided sale. The shop itself refunds a gift card.
+std::string money_to_give_back(const shop::OrderView& sale, int decimals) {
+    std::map<std::string, std::int64_t> by_method;
+    for (const auto& payments : {sale.payments, sale.gift_card_payments.value_or({})})
+        for (const shop::Payment& payment : payments)
+            if (payment.method != shop::money_method::gift_card)
+                by_method[payment.method] += payment.amount.value_or(0);
+    std::string text;
+    for (const auto& [method, money] : by_method)
+        text += "give back " + amount(money, decimals) + ", " + printable(method) + "\n";
+    return text;
+}
+
 awaitable<int> undo_last_step(Context& context) {
     const http::ClientRequest request = order_change(context, Action::undo);
-    if (!context.options.has("void")) co_await refuse_unmeant_void(context);
+    const roles::ShownOrder before = co_await fetch_shown_order(context);
+    const bool voids = before.at_counter && before.undoes == shop::step_kind::shipment;
+    if (voids && !context.options.has("void")) co_await refuse_unmeant_void(context, before.number);
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await send_order_change(context, request, remedy_by_key(request));
     print_order(context, response, decimals);
     if (context.json()) co_return 0;
     const auto order = parse<roles::ShownOrder>(response);
+    if (voids && order.is_cancelled())
+        context.out << money_to_give_back(before, order_decimals(order, decimals));
     const std::vector<Book> no_titles; // the order above has them
     const std::string moved = co_await show_moved_copies(context, order.put_aside, order.taken, no_titles);
     context.out << moved;

@@ -57,7 +57,11 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
         add(boost::trim_copy("paid, " + payment.method + " " + payment.last4 + payment.date),
             payment.amount.value_or(0));
     for (const shop::CardMovement& card : order.gift_cards.value_or({}))
-        add("also sold: gift card " + printable(card.last4), card.amount);
+        add((order.is_cancelled() ? "taken back: gift card " : "also sold: gift card ") + card.last4,
+            card.amount);
+    if (!order.is_cancelled())
+        for (const shop::Payment& payment : order.gift_card_payments.value_or({}))
+            add("paid for gift cards, " + payment.method, payment.amount.value_or(0));
     if (order.tendered) add("tendered", *order.tendered);
     if (order.change) add("change", *order.change);
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));
