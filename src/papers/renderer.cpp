@@ -117,7 +117,8 @@ public:
         if (format == "date") return date(raw, icu::DateFormat::kNone, time_zone);
         if (format == "time") return date(raw, icu::DateFormat::kShort, time_zone);
         if (format == "percent" && raw == shop::exempt_rate) return text("papers.exempt_rate", scopes);
-        const Numbers& formatter = numbers(format, format == "money" ? scopes.text("currency") : "");
+        const bool is_money = format == "money" || format == "-money";
+        const Numbers& formatter = numbers(format, is_money ? scopes.text("currency") : "");
         UErrorCode error = U_ZERO_ERROR;
         return utf8(formatter.formatDecimal(raw.empty() ? "0" : raw.c_str(), error).toTempString(error));
     }
@@ -144,9 +145,10 @@ private:
             return known->second;
         Numbers made = icu::number::NumberFormatter::withLocale(locale_);
         UErrorCode error = U_ZERO_ERROR;
-        if (format == "money")
+        if (format == "money" || format == "-money")
             made = made.unit(icu::CurrencyUnit(icu::StringPiece(currency), error))
-                       .scale(icu::number::Scale::powerOfTen(-base::decimals_of(currency)))
+                       .scale(icu::number::Scale::byDoubleAndPowerOfTen(format == "money" ? 1 : -1,
+                                                                        -base::decimals_of(currency)))
                        .precision(icu::number::Precision::fixedFraction(base::decimals_of(currency)));
         else if (format == "percent")
             made = made.unit(icu::MeasureUnit::getPercent());

@@ -68,7 +68,8 @@ TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never chang
     shop.staff.get("/v1/tills/main").expect(200, R"({"opening": 15000, "expected": 15100})");
     CHECK_THAT(shop.staff.get(closings + "?format=csv").response.body,
                Catch::Contains(",529.05,527.05,-2.00,150.00,"));
-    CHECK_THAT(shop.staff.get(closings + "/2/paper").response.body, Catch::Contains("377.05"));
+    CHECK_THAT(shop.staff.get(closings + "/2/paper").response.body,
+               Catch::Contains("377.05") && Catch::Contains("-€21.25"));
     shop.staff.get(closings + "/3").expect(404);
     send(closings, R"({"counted": 100, "left": 101})").expect(400);
     send("/v1/tills/" + std::string(41, 'x') + "/closings", R"({"counted": 1})").expect(400);
