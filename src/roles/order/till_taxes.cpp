@@ -40,14 +40,12 @@ std::int64_t money_of(const shop::OrderView& order) {
     return order.refundable() + order.kept_surplus();
 }
 
-/// All money of the order by rate. `late` is TillShare::late.
-Taxes taxes_of(const shop::OrderView& order, std::int64_t late) {
+/// All money of the order by rate, including the part that went through no till.
+Taxes taxes_of(const shop::OrderView& order, const TillShare& tills) {
     Taxes taxes;
     for (const shop::Share& share : shop::held_by_rate(order))
         add_taxes(taxes, {{.rate = share.rate, .amount = share.tax, .gross = share.gross}});
-    if (const std::int64_t taxable = std::max<std::int64_t>(money_of(order) - late, 0);
-        late > 0 && gross_of(taxes) > taxable)
-        taxes = scaled_to(std::move(taxes), taxable);
+    if (tills.late > 0 && gross_of(taxes) > tills.taxable) taxes = scaled_to(std::move(taxes), tills.taxable);
     add_taxes(taxes, {{.rate = "", .gross = money_of(order) - gross_of(taxes)}});
     return taxes;
 }
@@ -90,11 +88,15 @@ void add_taxes(Taxes& sums, const Taxes& more, std::int64_t sign) {
 
 TillShare share_after(TillShare share, const shop::OrderView& before, const shop::OrderView& after,
                       TillMoney money) {
-    const Taxes former = taxes_of(before, share.late);
-    share.late = before.is_cancelled() && after.is_cancelled()
-                     ? std::max<std::int64_t>(share.late + payments_of(after) - payments_of(before), 0)
-                     : 0;
-    Taxes change = taxes_of(after, share.late);
+    const Taxes former = taxes_of(before, share);
+    if (before.is_cancelled() && after.is_cancelled()) {
+        const std::int64_t paid = payments_of(after) - payments_of(before);
+        if (paid > 0) share.taxable = std::max<std::int64_t>(gross_of(former) - gross_at(former, ""), 0);
+        share.late = std::max<std::int64_t>(share.late + paid, 0);
+    } else {
+        share.late = 0;
+    }
+    Taxes change = taxes_of(after, share);
     add_taxes(change, former, -1);
     if (money == TillMoney::stays) {
         if (money_of(after) == money_of(before)) follow_correction(share.taxes, former, std::move(change));
@@ -102,7 +104,7 @@ TillShare share_after(TillShare share, const shop::OrderView& before, const shop
     }
     if (money == TillMoney::moves) share.taxes = counted_part(std::move(share.taxes), before);
     add_taxes(share.taxes, change);
-    // If an undoing leaves the tills none of the order's money, drop the tax that corrections have left.
+    // If the tills hold none of the order's money after an undo, drop the tax that remains from corrections.
     if (money == TillMoney::is_undone && gross_of(share.taxes) == 0) share.taxes.clear();
     return share;
 }

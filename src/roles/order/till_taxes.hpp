@@ -38,9 +38,12 @@ struct TillShare {
     Taxes taxes = {};
     /// The payments since the order was cancelled. They buy nothing, so they have no tax until it reopens.
     std::int64_t late = 0;
+    /// While `late` is above 0, at most this much of the order's money has tax. So a refund takes the late
+    /// payments first.
+    std::int64_t taxable = 0;
     static constexpr auto fields() {
         return list(field("name", &TillShare::name), field("taxes", &TillShare::taxes),
-                    field("late", &TillShare::late));
+                    field("late", &TillShare::late), field("taxable", &TillShare::taxable));
     }
     bool operator==(const TillShare&) const = default;
 };

@@ -228,6 +228,19 @@ TEST_CASE_METHOD(Till, "a payment for a cancelled order has no tax", "[api][till
     shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 300, "tax": []})");
 }
 
+TEST_CASE_METHOD(Till, "a refund takes the payment for a cancelled order first", "[api][till]") {
+    place(merged(counter::book_and_map, R"({"payment": "later"})"));
+    post("payment", R"({"method": "cash", "amount": 1130})").expect(200);
+    post("cancellation", R"({"refund": "later"})").expect(200);
+    const Client front = shop.staff.with("Bookstore-Till", "front");
+    front.new_key().post(path + "/payment", R"({"method": "cash", "amount": 1130})").expect(200);
+    front.new_key().post(path + "/returns", R"({"lines": [], "refund": 1130})").expect(201);
+    shop.staff.get("/v1/tills/front").expect(200, R"({"expected": 0, "tax": []})");
+    shop.staff.get("/v1/tills/main").expect(200, R"({"tax": [{"gross": 595}, {"gross": 535}]})");
+    post("returns", R"({"lines": [], "refund": 1130})").expect(201);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 0, "tax": []})");
+}
+
 TEST_CASE_METHOD(Till, "a deposit for a lapsed order gets its tax when the order reopens", "[api][till]") {
     place(merged(counter::book_and_map, R"({"payment": "later"})"));
     post("cancellation", R"({"reason": "unpaid"})").expect(200);
