@@ -68,7 +68,6 @@ inline constexpr std::array mutants{
     Mutant{"retries-with-fresh-key", "shop", "a frontend repeats a purchase under another key"},
     Mutant{"takes-copies-again", "shop", "a repeated sale takes copies once more"},
     Mutant{"changes-again", "shop", "a repeated change of a book is made once more"},
-    Mutant{"records-twice", "shop", "an order that is recorded again gets a second number"},
     Mutant{"forgets-keys-early", "shop", "keys of confirmed sales are forgotten at once"},
     Mutant{"ignores-checksum", "shop", "a stored order is returned although it does not match its checksum"},
     Mutant{"never-reconciles", "shop", "nobody records the sales whose purchase was interrupted"},

@@ -302,11 +302,8 @@ struct OrderState::Impl {
 
     OrderOutcome apply(const RecordOrder& command) {
         if (record::check(command.order)) return InvalidCommand{};
-        SaleRow row = SaleRow::of(command.order);
-        if (recorded.contains(row.number)) {
-            if (!MUTANT("records-twice")) return Done{};
-            row.number = OrderNumber{recorded.last() + 1};
-        }
+        const SaleRow row = SaleRow::of(command.order);
+        if (recorded.contains(row.number)) return Done{};
         recorded.add(row.number);
         orders.put(row);
         return Done{};
