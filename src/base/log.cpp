@@ -10,6 +10,7 @@
 #include <mutex>
 #include <stdexcept>
 #include <thread>
+#include <vector>
 
 #include <poll.h>
 #include <sys/stat.h>
@@ -189,6 +190,8 @@ Field::Field(std::string_view k, Duration v)
     : key(k), value(fmt::format("{:.3f}", std::chrono::duration<double, std::milli>(v).count())) {}
 
 void start(std::string_view name, Level level) {
+    // Release the former sink here: ThreadSanitizer takes a last release inside libspdlog for a race.
+    const std::vector<spdlog::sink_ptr> former = current()->sinks();
     current() = make_logger(name, level);
 }
 
