@@ -119,11 +119,6 @@ std::string facts_of(const ShownOrder& order, int decimals) {
     add("tracking", order.tracking);
     if (const auto& person = order.person) {
         TextLines postal = order.address_lines;
-        if (const auto& address = person->address; address && postal.empty()) { // from an older frontend
-            postal = {address->line1, address->line2, address->postal_code,
-                      address->city,  address->state, address->country};
-            std::erase(postal, "");
-        }
         postal.insert(postal.begin(), person->name);
         add("customer", boost::join(postal, ", "));
         add("reference", person->reference.text());
@@ -258,10 +253,6 @@ std::string order_state_text(const ShownOrder& order) {
                                                                              : "refunded");
     for (const std::string& flag : order.flags)
         words.push_back(boost::replace_all_copy(flag, "_", " "));
-    if (!order.balance && order.flags.empty()) { // an older frontend has neither
-        if (std::ranges::any_of(order.refunds, &shop::Refund::failed)) words.emplace_back("refund failed");
-        if (!order.dispute.empty() && order.dispute != "lost") words.emplace_back("disputed");
-    }
     if (order.dispute == "lost") words.emplace_back("dispute lost");
     if (order.test.value_or(false)) words.emplace_back("test");
     if (!order.unsent_mails.empty()) words.emplace_back("mail not sent");
