@@ -107,6 +107,8 @@ class CounterCommands(unittest.TestCase):
             ('till --close=150.00', '150.00'),
             *[('counter 1 --gift-cards=PRINTED-1:50.00 --pay=cash --key=first', r'^Order 1 .*50\.00')] * 2,
             ('counter 1x2 --pay=gift_card=old0001,cash', r'gift_card 0001 +20\.00.*cash +16\.00'),
+            ('receipt 1', r'\nLoaded onto gift card …TED1: €50\.00\n'),
+            ('receipt 2', r'\nGift card …0001: €20\.00\n'),
             ('return 1 1 --refund=18.00 --method=gift_card --code=CREDIT-1', r'refunded +18\.00'),
             ('gift-cards pay-out 2 --amount=5.00', r'0\.00'),
             ('gift-cards replace 3 --code=PRINTED-2', r'50\.00'),
