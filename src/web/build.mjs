@@ -9,26 +9,16 @@ import {existsSync} from 'node:fs';
 import {mkdir, readFile, readdir, rm, writeFile} from 'node:fs/promises';
 import path from 'node:path';
 import {fileURLToPath} from 'node:url';
+import {firstVisitPaths, officeParts} from './office_texts.mjs';
 
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
 const languages = '../papers/languages';
-/** These groups of the back office's texts, and of its group `orders`, load with office/rare_pages.ts. No other page may use them. */
-const rareTexts = ['asks', 'cards', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
-    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'returns', 'row_reasons', 'settings', 'surprises', 'till', 'which', 'window', 'worth'];
-const rareOrderTexts = ['done', 'forms', 'history', 'link', 'situations'];
-/** The other pages use only these texts of their groups. The rest of each group loads with the rare texts, too. */
-const dailyTexts = {
-    packing: ['title', 'hint', 'empty', 'select_all', 'select_most', 'pack', 'clear'],
-    payments: ['title', 'waiting', 'decide'],
-    reorder: ['title', 'file'],
-    staff: ['roles', 'name', 'joining', 'used_link', 'use_link', 'ask_sign_out', 'your_email', 'mail_link', 'link_mailed', 'stay', 'link_is_for', 'replaces',
-        'signed_in_already', 'sign_in_as', 'only_owner', 'add_email', 'somebody', 'left_behind', 'dealt_with'],
-    takings: ['title', 'takings', 'refunds', 'after_refunds', 'sums', 'tests'],
-};
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));
 const out = option ? option.slice('--out='.length) : 'dist';
+
+const firstVisit = await firstVisitPaths();
 
 /** The licences of the packages that these source files come from. */
 async function licences(inputs) {
@@ -49,13 +39,6 @@ function completed(english, translated = {}) {
         [key, typeof text === 'string' || key.includes('(') ? translated[key] ?? text : completed(text, translated[key])]));
 }
 
-function officeParts({orders, findings, ...texts}) {
-    const some = (group, names, isRare) => Object.fromEntries(Object.entries(group).filter(([key]) => names.includes(key.split('(')[0]) === isRare));
-    const divided = isRare => Object.fromEntries(Object.entries(dailyTexts).map(([group, names]) => [group, some(texts[group], names, !isRare)]));
-    const part = isRare => ({...some(texts, rareTexts, isRare), ...divided(isRare), orders: some(orders, rareOrderTexts, isRare)});
-    return {office: part(false), rare: part(true), findings: {findings}};
-}
-
 /** Writes a script for each page and language, so that a browser loads only one. The shop has English in its own script. */
 async function writeTranslations(folder, pages) {
     const scripts = {}, english = JSON.parse(await readFile(path.join(languages, 'en.json'), 'utf8'));
@@ -63,7 +46,7 @@ async function writeTranslations(folder, pages) {
         const sections = JSON.parse(await readFile(path.join(languages, file), 'utf8'));
         for (const page of pages.filter(name => name in sections && (file !== 'en.json' || name === 'office'))) {
             const all = completed(english[page], sections[page]);
-            for (const [part, texts] of Object.entries(page === 'office' ? officeParts(all) : {[page]: all})) {
+            for (const [part, texts] of Object.entries(page === 'office' ? officeParts(all, firstVisit) : {[page]: all})) {
                 const name = `${part}-${path.basename(file, '.json')}`;
                 const script = `export default ${JSON.stringify(texts)};\n`;
                 scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;

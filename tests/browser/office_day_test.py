@@ -114,6 +114,8 @@ class Day(unittest.TestCase):
         office.find('.people', 'can get a link by e-mail')
         office.forget()
         office.open('/office')
+        office.type('#email', 'ann\n')
+        office.find('.notice', 'This is not an e-mail address')
         office.type('#email', 'ann@books.example\n')
         office.find('.notice', 'a link is on its way')
         office.look('sign-in')

@@ -56,10 +56,7 @@ class Pages(unittest.TestCase):
                 self.assertGreater(len(sizes), 3)
                 # A busy machine makes the page repeat its requests to the API.
                 answers = {name: size for name, size in sorted(sizes) if '/v1/' in name}
-                # Only a shop that has a finding loads their texts.
-                findings = {name: size for name, size in sizes if '/web/findings-' in name}
-                self.assertLess(sum(findings.values()), 5_000, sizes)
-                files = [size for name, size in sizes if name not in answers and name not in findings]
+                files = [size for name, size in sizes if name not in answers]
                 self.assertLess(sum(files) + sum(answers.values()), first_view_bytes_max, sizes)
 
     def test_the_content_security_policy(self):

@@ -1,19 +1,16 @@
 /** Parts that the pages of orders, payments and takings share. */
 import {ComponentChildren} from 'preact';
-import {useEffect, useRef, useState} from 'preact/hooks';
+import {useEffect, useRef} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
 import type {Order, Problem} from '../../common/api';
-import {added_tax, full_title, is_collected, is_written_off} from '../../common/order';
+import {is_collected, is_written_off} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link} from '../../common/route';
-import {Currency, price as shop_price, prices_in, rate_text} from '../../common/settings';
+import {Currency, price as shop_price, prices_in} from '../../common/settings';
 import {ended} from './actions';
-import {arrival_text, is_late} from './fields';
-import {PrintCards, card_name} from './gift_cards';
-import {count_text, parse_copies} from './numbers';
+import {is_late} from './fields';
 import {Explained} from './parts';
-import {staff_request} from './session';
 import {Shop, day_text} from './shop';
 import {questions_of, sentences_of} from './questions';
 import {t} from './texts';
@@ -38,24 +35,6 @@ export const is_plain = (order: Order) => order.payment === undefined;
 export const is_waiting = (order: Order) => order.status === 'open' && order.lines.some(line => line.waiting);
 export const late_lines = (order: Order) => is_waiting(order) ? order.lines.filter(line => line.waiting && is_late(line.arrives, order.at)) : [];
 
-/** `version` is the entity tag, for If-Match. */
-export type TaggedOrder = Order & {version?: number};
-
-/** A proxy that compresses may change the entity tag "3" to W/"3" or "3-gzip". */
-async function with_version(response: Response): Promise<TaggedOrder> {
-    const version = /\d+/.exec(response.headers.get('ETag') ?? '')?.[0];
-    return {...await response.json() as Order, version: version === undefined ? undefined : Number(version)};
-}
-
-/** A plain purchase has no account, and thus no `actions`. It is paid and completed from the start. */
-export async function read_order(number: number, options?: Options): Promise<TaggedOrder> {
-    const order = await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version});
-    if (!is_plain(order)) return order;
-    const refundable = order.total - (order.refunded ?? 0), has_copies = order.lines.some(line => line.returned !== line.quantity);
-    const possible = {return: has_copies, refund: refundable > 0, undo: order.undoes};
-    return {...order, refundable, actions: (['return', 'refund', 'undo'] as const).filter(name => possible[name])};
-}
-
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
 export function useFresh<T>(name: string | null, ask: (options: Options) => Promise<T>) {
     const actions = ended.use();
@@ -69,7 +48,7 @@ export function Trouble({trouble, refused}: {trouble: boolean; refused?: Problem
 export function OrderProblem({problem}: {problem?: Problem}) {
     if (questions_of(problem).length > 0) return <Notice kind="warn">{sentences_of(problem!).join(' ')}</Notice>;
     if (problem?.type.endsWith(':code-refused')) {
-        const {refused} = t.terms, reasons: Record<string, string> = {expired: refused.expired, minimum: refused.minimum(shop_price(problem.minimum ?? 0)), 'not-applicable': refused.not_applicable};
+        const refused = t.terms.refused, reasons: Record<string, string> = {expired: refused.expired, minimum: refused.minimum(shop_price(problem.minimum ?? 0)), 'not-applicable': refused.not_applicable};
         return <Notice kind="bad">{reasons[problem.reason ?? ''] ?? refused.unknown}</Notice>;
     }
     const sentence = problem && (t.orders.problems[problem.type.replace('urn:bookstored:', '')] ?? t.orders.problems[problem.status]);
@@ -80,7 +59,7 @@ export const OrderLinks = ({orders}: {orders: number[]}) =>
     <>{orders.map((order, at) => <span key={order}>{at > 0 && ', '}<a class="order-link" href={link({order})}>{t.orders.order(order)}</a></span>)}</>;
 
 export function Pills({order, shop}: {order: Order; shop: Shop}) {
-    const {pills} = t.orders, {status, refunded = 0, paid = order.total, balance = 0} = order;
+    const pills = t.orders.pills, {status, refunded = 0, paid = order.total, balance = 0} = order;
     const completed = is_plain(order) || order.at_counter ? pills.sold : is_collected(order, shop) ? pills.handed_over : pills.shipped;
     return (
         <span class="pills">
@@ -110,63 +89,7 @@ export function delivery_label(name: string, collected: boolean) {
 
 export const delivery_text = (order: Order, shop: Shop) => order.at_counter ? t.counter.menu : order.delivery_label ?? delivery_label(order.delivery ?? '', is_collected(order, shop));
 
-/** The lines and the money of an order or a quote. */
-export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
-    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
-    const added = added_tax(order, bill.added_tax), surplus = sum(order.adjustments?.map(one => one.surplus ?? 0) ?? []);
-    const moved = (all: {card?: number; last4?: string; amount?: number}[] = [], sign = 1) => all.filter(one => one.card).map(one => ({...one, change: sign * one.amount!}));
-    const cards = [...moved(order.status === 'cancelled' ? [] : order.gift_cards), ...moved(order.payments, -1), ...moved(order.refunds)];
-    const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
-    return (
-        <div class="bill">
-            <table>
-                <thead><tr><th>{t.book}</th><th class="amount">{bill.quantity}</th><th class="amount wide">{t.fields.cost}</th><th class="amount">{bill.amount}</th></tr></thead>
-                <tbody>
-                    {order.lines.map(({item, title, variant, quantity, cost, list_cost, returned = 0, waiting = 0, arrives}, at) => (
-                        <tr key={at}>
-                            <td>
-                                <bdi>{order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}</bdi>
-                                {Boolean(list_cost) && <p class="soft small">{bill.list_price(price(list_cost!))}</p>}
-                                {waiting > 0 && <p class="small awaits">{t.waiting.awaited(count_text(waiting))} · {arrival_text(arrives)}</p>}
-                                {returned > 0 && <p class="soft small">{(order.status === 'completed' ? bill.returned : bill.removed)(count_text(returned))}</p>}
-                            </td>
-                            <td class="amount">{count_text(quantity)}</td>
-                            <td class="amount wide">{price(cost)}</td>
-                            <td class="amount">{price(cost * quantity)}</td>
-                        </tr>
-                    ))}
-                </tbody>
-            </table>
-            <dl>
-                {order.shipping ? row(bill.shipping, order.shipping) : null}
-                {added && row(added.label, added.amount)}
-                {row(bill.total, order.total, 'total')}
-                {reduced === undefined && !added && tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
-                {reduced !== undefined && [row(reduced > order.total ? bill.further_tax : bill.reductions, reduced - order.total), row(bill.reduced, reduced, 'total')]}
-                {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
-                {refunded > 0 && row(bill.refunded, -refunded)}
-                {surplus > 0 && row(bill.surplus, surplus)}
-                {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
-            </dl>
-            {(order.code || order.exempt) && <p class="soft small bill-terms">{[order.code && t.terms.with_code(order.code), order.exempt && t.terms.exempt].filter(Boolean).join(' · ')}</p>}
-            {cards.length > 0 && (
-                <div class="buttons">
-                    <PrintCards cards={[...order.gift_cards ?? [], ...order.refunds ?? []]} />
-                    {cards.map((one, at) => <a key={at} href={link({cards: one.card!})}>{card_name(one)} {one.change > 0 && '+'}{price(one.change)}</a>)}
-                </div>
-            )}
-        </div>
-    );
-}
-
-/** Problems show after the first attempt to send. Each attempt that fails moves the focus to the first of them. */
-export function useChecked(is_valid: boolean, send: () => void) {
-    const [failures, setFailures] = useState(0);
-    useEffect(() => { if (failures > 0) document.querySelector<HTMLElement>('.action [aria-invalid=true]')?.focus(); }, [failures]);
-    return {checked: failures > 0, submit: () => is_valid ? send() : setFailures(failures + 1)};
-}
-
-interface Input { change: (text: string) => void; locked: boolean }
+export interface Input { change: (text: string) => void; locked: boolean }
 
 /** `options` maps values to their labels. */
 export function Choice({name, label, options, value, change, locked}: Input & {name: string; label: string; options: Record<string, string>; value: string}) {
@@ -176,27 +99,6 @@ export function Choice({name, label, options, value, change, locked}: Input & {n
                 <label key={option} class="option"><input type="radio" name={name} value={option} checked={option === value} disabled={locked} onChange={() => change(option)} />{text}</label>
             ))}
         </div>
-    );
-}
-
-/** Undefined unless the text is a number of copies up to `most`. */
-export function copies_within(most: number, typed = '0') {
-    const count = parse_copies(typed.trim() || '0');
-    return count !== undefined && count <= most ? count : undefined;
-}
-
-export function CopiesLine({id, title, hint, most, typed = '0', change, locked}: Input & {id: number; title: string; hint: string; most: number; typed?: string}) {
-    const count = copies_within(most, typed);
-    return (
-        <li>
-            <div><p><bdi>{title}</bdi></p><p class={count === undefined ? 'small invalid' : 'small soft'}>{hint}</p></div>
-            <div class="copies" role="group" aria-label={`${t.how_many}: ${title}`}>
-                <button type="button" aria-label={t.fewer} disabled={locked || count === 0} onClick={() => change(String((count ?? 1) - 1))}>−</button>
-                <input class="number" name={`copies-${id}`} inputMode="numeric" autocomplete="off" aria-label={t.how_many} aria-invalid={count === undefined}
-                    readOnly={locked} value={typed} onFocus={event => event.currentTarget.select()} onInput={event => change(event.currentTarget.value)} />
-                <button type="button" aria-label={t.another} disabled={locked || count === most} onClick={() => change(String((count ?? 0) + 1))}>+</button>
-            </div>
-        </li>
     );
 }
 

@@ -13,8 +13,15 @@ async function texts_of(part: 'office' | 'rare' | 'findings') {
 
 export const t = await texts_of('office') as Texts<Section, 'problems' | 'hints' | 'entries' | 'order_entries' | 'states' | 'reasons' | 'flags' | 'disputes'>;
 
-/** Adds the texts that build.mjs lists as rare, or those of the findings. */
-export async function load_more_texts(part: 'rare' | 'findings') {
-    const groups = t as unknown as Record<string, object>;
-    for (const [name, texts] of Object.entries(await texts_of(part) as typeof groups)) groups[name] = name in groups ? Object.assign(groups[name]!, texts) : texts;
+function add_texts(group: object, more: object): void {
+    const known = group as Record<string, object | undefined>;
+    for (const [name, texts] of Object.entries(more as Record<string, object>)) {
+        if (typeof known[name] === 'object') add_texts(known[name], texts);
+        else known[name] = texts;
+    }
+}
+
+/** Adds the texts of the rare pages, or those of the findings. office_texts.mjs divides them. */
+export async function load_more_texts(part: 'rare' | 'findings'): Promise<void> {
+    add_texts(t, await texts_of(part));
 }

@@ -195,7 +195,7 @@ export function Receipt({has_next, is_priced}: {has_next: boolean; is_priced: bo
 }
 
 function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
-    const {bill} = t.orders, added = priced && added_tax(priced, bill.added_tax);
+    const bill = t.orders.bill, added = priced && added_tax(priced, bill.added_tax);
     const saved = saving_of(priced?.lines ?? []);
     return (
         <>

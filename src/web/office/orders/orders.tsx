@@ -117,15 +117,15 @@ function Selector({order, selection: {numbers, most, toggle}}: {order: Order; se
 }
 
 function SelectionBar({found: {orders, has_more}}: {found: Found}) {
-    const numbers = selected.use(), is_full = numbers.length >= selected_max, words = t.packing;
+    const numbers = selected.use(), is_full = numbers.length >= selected_max;
     const has_all = is_full || orders.every(({order}) => numbers.includes(order));
     return (orders.length > 0 || numbers.length > 0) && (
         <div class="buttons selection">
             <label class="option">
                 <input type="checkbox" name="all" checked={has_all} onChange={() => has_all ? deselect(numbers) : select(orders)} />
-                {is_full || has_more || orders.length > selected_max ? words.select_most(selected_max) : words.select_all}
+                {is_full || has_more || orders.length > selected_max ? t.packing.select_most(selected_max) : t.packing.select_all}
             </label>
-            {numbers.length > 0 && <a class="button main" href="?packing">{words.pack(numbers.length)}</a>}
+            {numbers.length > 0 && <a class="button main" href="?packing">{t.packing.pack(numbers.length)}</a>}
         </div>
     );
 }

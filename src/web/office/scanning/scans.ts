@@ -197,6 +197,8 @@ export class ScanList {
 
 type StockKind = 'delivery' | 'count' | 'returns';
 
+export const stock_texts = {delivery: t.delivery, count: t.count};
+
 function change_of(kind: StockKind, {lines, note, takes, form = {}}: NonNullable<State['sent']>): Change {
     const item_of = (line: Line) => book_of(line)!.id;
     if (kind === 'returns') {
@@ -206,7 +208,7 @@ function change_of(kind: StockKind, {lines, note, takes, form = {}}: NonNullable
         }};
     }
     return stock_change({
-        reason: [t[kind].reason, note.trim()].filter(Boolean).join(' '),
+        reason: [stock_texts[kind].reason, note.trim()].filter(Boolean).join(' '),
         changes: lines.map(line => ({item: item_of(line), ...kind === 'count' ? {counted: line.copies, version: line.version} : {delta: line.copies, ...purchase_terms(line, form['discount'])}})),
         ...kind === 'delivery' && {delivery: true},
     }, takes);

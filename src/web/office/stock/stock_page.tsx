@@ -6,7 +6,7 @@ import {add_new_books, usePricedLines} from '../scanning/new_books';
 import {count_text} from '../base/numbers';
 import {BookName, Field, PageHead, focus_scanner} from '../base/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
-import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from '../scanning/scans';
+import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines, stock_texts} from '../scanning/scans';
 import {t} from '../base/texts';
 import {DiscountForAll, LineTerms, back_to_scanner} from './purchase';
 import {PutAside, ShortBooks, TakeQuestion} from '../base/waiting';
@@ -16,7 +16,7 @@ export const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_t
 function Summary({list}: {list: StockList}) {
     const {lines, note, sent} = list.state.use();
     const priced = usePricedLines(list), adds_books = list.kind === 'delivery' && priced.length > 0;
-    const ready = [...ready_lines(lines), ...adds_books ? priced : []], texts = t[list.kind];
+    const ready = [...ready_lines(lines), ...adds_books ? priced : []], texts = stock_texts[list.kind];
     const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
     // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
     const book = () => {
@@ -55,7 +55,7 @@ function Recount({list}: {list: StockList}) {
 export function StockPage({list}: {list: StockList}) {
     const {lines, sent} = list.state.use();
     const {booked, short, counted} = list.report.use();
-    const texts = t[list.kind];
+    const texts = stock_texts[list.kind];
     useEffect(() => list.resume_booking(), [sent !== undefined]);
     return (
         <>
