@@ -190,7 +190,7 @@ Field::Field(std::string_view k, Duration v)
     : key(k), value(fmt::format("{:.3f}", std::chrono::duration<double, std::milli>(v).count())) {}
 
 void start(std::string_view name, Level level) {
-    // Release the former sink here: ThreadSanitizer takes a last release inside libspdlog for a race.
+    // If libspdlog drops the former sink's last reference, ThreadSanitizer reports a false race.
     const std::vector<spdlog::sink_ptr> former = current()->sinks();
     current() = make_logger(name, level);
 }

@@ -4,8 +4,9 @@ import {readFile} from 'node:fs/promises';
 
 /** The texts and groups that a source file names: ['orders', 'title'] for t.orders.title. */
 function pathsIn(source) {
-    if (!/^import .*\/texts';$/m.test(source)) return [];
-    let code = source.replace(/^import .*$/gm, '');
+    if (!source.includes("/texts'")) return [];
+    // Any other form of import stays in the code. Its bare `t` names all texts, and the first visit becomes too large for its test.
+    let code = source.replace(/^import \{(load_more_texts, )?t\} .*$/m, '');
     for (const [declaration, alias, group] of code.matchAll(/^const (\w+) = (t(?:\.\w+)+);$/gm))
         code = code.replace(declaration, '').replace(new RegExp(`\\b${alias}\\b`, 'g'), group);
     return [...code.matchAll(/(?<![\w'])t((?:\.\w+)*)\b/g)].map(([, path]) => path.split('.').slice(1));

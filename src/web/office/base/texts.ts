@@ -1,4 +1,4 @@
-/** Everything that the back office says. Its texts are a fifth of a first visit, so English is a script of its own like the other languages. */
+/** Everything that the back office says. Its texts are large, so English is a script of its own like the other languages. */
 import type english from '../../../papers/languages/en.json';
 import {Texts, load_texts} from '../../common/language';
 import {locale} from '../../common/settings';

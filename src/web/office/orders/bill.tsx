@@ -1,3 +1,4 @@
+/** The lines and the money of an order or a quote. */
 import type {Order} from '../../common/api';
 import {added_tax, full_title} from '../../common/order';
 import {link} from '../../common/route';
@@ -8,7 +9,6 @@ import {count_text} from '../base/numbers';
 import {sum} from '../base/order_parts';
 import {t} from '../base/texts';
 
-/** The lines and the money of an order or a quote. */
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
     const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
     const added = added_tax(order, bill.added_tax), surplus = sum(order.adjustments?.map(one => one.surplus ?? 0) ?? []);
