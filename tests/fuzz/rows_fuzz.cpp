@@ -1,4 +1,5 @@
 // The rows of a damaged disk or of another replica's snapshot: no impossible row is accepted.
+// Valid rows may still contradict each other. Each loader finds such damage by the stored digest.
 #include <stdexcept>
 #include <type_traits>
 
@@ -21,7 +22,7 @@ void check(std::string_view rows) {
     } catch (const std::runtime_error&) {
         return;
     }
-    if constexpr (std::is_same_v<State, shop::CatalogState>) state.check_invariants();
+    if constexpr (std::is_same_v<State, shop::CatalogState>) state.check_tables();
 }
 
 } // namespace

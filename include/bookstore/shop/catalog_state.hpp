@@ -290,7 +290,9 @@ public:
     /// default value: there are none.
     ForgetKeys forgettable(const ForgetKeys& until, std::size_t limit) const;
 
-    /// Aborts when the state is inconsistent. Reads everything; for tests.
+    /// Aborts when a row is invalid, or an index or the digest differs from the rows. For tests.
+    void check_tables() const;
+    /// Also aborts when rows contradict each other. Reads everything; for tests.
     void check_invariants() const;
 
 private:

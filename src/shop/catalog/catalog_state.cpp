@@ -1,6 +1,8 @@
 #include <bookstore/shop/catalog_state.hpp>
 
 #include <algorithm>
+#include <map>
+#include <unordered_set>
 #include <utility>
 
 #include <bookstore/record/codec.hpp>
@@ -370,15 +372,29 @@ ForgetKeys CatalogState::forgettable(const ForgetKeys& until, std::size_t limit)
             entries > impl_->shop.forgotten ? entries : EntryNumber{}};
 }
 
-void CatalogState::check_invariants() const {
+void CatalogState::check_tables() const {
     impl_->inventory.check_invariants();
-    // Confirmed sales count only in the inventory.
-    for (const auto& [item, copies] : impl_->sales.check_invariants())
-        INVARIANT(find(item) != nullptr && copies <= sold(item));
+    impl_->sales.check_invariants();
     impl_->outcomes.check_invariants();
-    for (const StoredBook* book : all({}, size()))
-        INVARIANT(book->waiting == impl_->holdings.queue(book->id).copies);
     INVARIANT(digest() == recompute_digest());
+}
+
+void CatalogState::check_invariants() const {
+    check_tables();
+    // Confirmed sales count only in the inventory.
+    std::map<ItemId, std::int64_t> copies;
+    for (const SaleRow& sale : impl_->sales.unconfirmed().rows()) {
+        INVARIANT(impl_->sales.find(sale.key) == sale.number);
+        for (const Order order = sale.order(); const SoldLine& line : order.lines)
+            copies[line.item] += line.quantity;
+    }
+    for (const auto& [item, unconfirmed] : copies)
+        INVARIANT(find(item) != nullptr && unconfirmed <= sold(item));
+    std::unordered_set<std::uint64_t> change_numbers;
+    for (const StoredBook* book : all({}, size())) {
+        INVARIANT(change_numbers.insert(book->change_number).second);
+        INVARIANT(book->waiting == impl_->holdings.queue(book->id).copies);
+    }
 }
 
 } // namespace bookstore::shop

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <stdexcept>
-#include <unordered_set>
 #include <utility>
 
 #include <bookstore/base/hash.hpp>
@@ -285,11 +284,9 @@ void Inventory::check_invariants() const {
     INVARIANT(in_topics == listed_.size());
     INVARIANT(listed_.size() + unlisted_.size() == size() && by_name_.size() == size());
 
-    std::unordered_set<std::uint64_t> change_numbers;
     for (const StoredBook& stored : books_.rows()) {
         const Book book = stored.book();
         INVARIANT(!record::check(stored) && !record::check(book) && book.change_number <= shop_.changes);
-        INVARIANT(change_numbers.insert(book.change_number).second);
         const ById& by_id = stored.unlisted ? unlisted_ : listed_;
         INVARIANT(by_id.contains(book.id) && *by_id.find(book.id) == &stored);
         INVARIANT(by_name_.contains(std::pair(name_key(book, !book.isbn.empty()), book.id)));

@@ -117,19 +117,13 @@ std::uint64_t Sales::recompute_digest() const {
     return sum;
 }
 
-std::map<ItemId, std::int64_t> Sales::check_invariants() const {
-    std::map<ItemId, std::int64_t> copies;
+void Sales::check_invariants() const {
     std::size_t bytes = 0;
-    for (const SaleRow& sale : unconfirmed_.rows()) {
-        INVARIANT(find(sale.key) == sale.number);
-        for (const Order order = sale.order(); const SoldLine& line : order.lines)
-            copies[line.item] += line.quantity;
+    for (const SaleRow& sale : unconfirmed_.rows())
         bytes += bytes_of(sale);
-    }
     INVARIANT(bytes == unconfirmed_bytes_);
     INVARIANT(std::ranges::is_sorted(keys_.all(), std::less<>(), &SoldKey::number));
     INVARIANT(keys_.after(shop_.orders).empty());
-    return copies;
 }
 
 } // namespace bookstore::shop

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,8 +53,8 @@ public:
     /// Keeps the key of an unconfirmed sale, and all after it.
     void forget(OrderNumber until);
 
-    /// Aborts when the sales are inconsistent. Returns the copies of unconfirmed sales by item.
-    std::map<ItemId, std::int64_t> check_invariants() const;
+    /// Aborts when the sales are inconsistent.
+    void check_invariants() const;
 
 private:
     void load(record::RowReader& in) override;
