@@ -59,7 +59,8 @@ Outcome outcome_of(std::string_view bytes, std::size_t piece) {
 } // namespace
 
 void fuzz_one(std::string_view input) {
-    if (input.size() > limits.header_bytes_max) return; // beyond it the pieces decide who notices first
+    // Beyond the limit, the pieces decide which fault is found first. An unfinished header will be longer.
+    if (input.size() + (input.contains("\r\n\r\n") ? 0 : 1) > limits.header_bytes_max) return;
     const auto whole = outcome_of(input, std::max<std::size_t>(input.size(), 1));
     INVARIANT(outcome_of(input, 1).agrees(whole));
     INVARIANT(outcome_of(input, 7).agrees(whole));
