@@ -60,6 +60,7 @@ class GiftCards(counter_test.AtTheCounter):
         wait_until(lambda: self.newest()['balance'] == 1750, what='an order that the card has paid in part')
 
         office.open(f'/office?order={first}&action=return')
+        self.assertRegex(office.find('.facts', 'Paid for gift cards').text, r'gift cards\s+Cash · €50\.00')
         office.fill(**{f'copies-{item}': '1'})
         office.click('[name=method][value=gift_card]')
         office.fill(code=code)

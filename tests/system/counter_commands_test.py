@@ -129,6 +129,7 @@ class CounterCommands(unittest.TestCase):
             ('counter 1 --gift-cards=PRINTED-3:30.00 --pay=card:20.00,cash',
              r'^Order 3 .*paid, cash +18\.00\n.*for gift cards, card +20\.00\n.*for gift cards, cash +10\.00\n'),
             ('undo 3', r'taken back: gift card TED3 +30\.00\ngive back 20\.00, card\ngive back 28\.00, cash\n'))
+        self.assertNotRegex(self.ctl('receipt 3'), 'Loaded|with gift cards')
         sums = subprocess.run(['hledger', '-f-', 'balance', '--strict', '-2', '-N', '-Ocsv'], text=True, check=True,
                               input=self.ctl('export ledger'), capture_output=True)
         expected = {'liabilities:gift-cards': '-68.00', 'equity:opening': '25.00', 'assets:transit': '65.00',

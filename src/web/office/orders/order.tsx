@@ -281,12 +281,14 @@ function CustomerCard({order: {customer, address_lines}, forms: {button, form, r
 function Facts({order, shop}: {order: Order; shop: Shop}) {
     const {facts} = t.orders, price = prices_in(order), due_at = order.invoices?.filter(paper => !paper.corrects).at(-1)?.due_at;
     if (order.at_counter) {
+        const rows = (payments: Order['payments']) => payments?.map(({method = '', amount = 0}, at) => <p key={at}>{method_label(method)} · {price(amount)}</p>);
         return (
             <Card title={t.orders.history.sold}>
                 <dl class="facts">
                     {order.clerk && <><dt>{facts.clerk}</dt><dd><bdi>{order.clerk}</bdi></dd></>}
                     <dt>{facts.payment}</dt>
-                    <dd>{order.payments?.map(({method = '', amount = 0}, at) => <p key={at}>{method_label(method)} · {price(amount)}</p>) ?? '–'}</dd>
+                    <dd>{rows(order.payments) ?? '–'}</dd>
+                    {order.gift_card_payments && order.status !== 'cancelled' && <><dt>{facts.for_cards}</dt><dd>{rows(order.gift_card_payments)}</dd></>}
                 </dl>
             </Card>
         );
