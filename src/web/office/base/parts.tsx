@@ -46,6 +46,7 @@ interface FieldProps {
     placeholder?: string;
     inputMode?: 'numeric' | 'decimal' | 'url' | 'email';
     onKeyDown?: (event: KeyboardEvent) => void;
+    onscan?: (event: CustomEvent<string>) => void; ///< see scanning/reader.ts
 }
 
 export function Field({label, change, hint, problem, locked, lines, list, ...rest}: FieldProps) {

@@ -14,13 +14,18 @@ export const ask = (sentences: string[]) => new Promise<boolean>(answer => { wai
 
 export const questions_of = (problem?: Problem) => problem?.type.endsWith(':needs-confirmation') ? problem.questions ?? [] : [];
 
+/** Returns a page's more exact sentence about the changes that it makes, such as one with their amounts. */
+type Explainer = (question: string, change: Change, problem: Problem) => string | false | undefined;
+export const explainers: Explainer[] = [];
+
 /** The texts of the problem's questions. A question that this page does not know gets the shop's own text. */
-export const sentences_of = (problem: Problem) => [...new Set(questions_of(problem).map(name =>
-    name === 'embargo' && problem.embargo ? t.confirming.embargo(day_text(problem.embargo)) : (t.confirming.questions as Record<string, string>)[name] ?? problem.detail))];
+export const sentences_of = (problem: Problem, change?: Change) => [...new Set(questions_of(problem).map(name =>
+    (change && explainers.map(explain => explain(name, change, problem)).find(Boolean))
+    || (name === 'embargo' && problem.embargo ? t.confirming.embargo(day_text(problem.embargo)) : (t.confirming.questions as Record<string, string>)[name] ?? problem.detail)))];
 
 /** Asks the questions of `problem`. After a yes, returns `change` with the confirmation; send it with a new key. */
 export async function confirmed<T extends Change>(change: T, problem: Problem): Promise<T | undefined> {
-    if (!await ask(sentences_of(problem))) return undefined;
+    if (!await ask(sentences_of(problem, change))) return undefined;
     const [path, query] = change.path.split('?'), parameters = new URLSearchParams(query);
     parameters.set('confirm', [parameters.get('confirm') ?? [], questions_of(problem)].flat().join());
     return {...change, path: `${path}?${parameters}`};

@@ -8,10 +8,14 @@ import {staff_request} from '../base/session';
 /** Scanners report a UPC with its 12 digits, or as an EAN with a leading zero. */
 export const spellings_of = (code: string) => /^\d{12}$/.test(code) ? [code, `0${code}`] : /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
 
+/** By scanned text: what its physical keys spell on the scanner's US keyboard, if that differs. */
+export const spelled_by_keys = new Map<string, string>();
+export const readings_of = (text: string) => [text, spelled_by_keys.get(text) ?? []].flat();
+
 /** None or one. */
 export async function books_with_sku(sku: string, options?: Options) {
-    const [first, second] = await Promise.all(spellings_of(sku).map(spelling => books_with_spelling(spelling, options)));
-    return first!.length > 0 ? first! : second ?? [];
+    const found = await Promise.all(readings_of(sku).flatMap(spellings_of).map(spelling => books_with_spelling(spelling, options)));
+    return found.find(books => books.length > 0) ?? [];
 }
 
 async function books_with_spelling(sku: string, options?: Options) {

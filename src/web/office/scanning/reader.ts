@@ -2,9 +2,10 @@
  *  The reader detects a scan by its speed, removes its characters from the focused control, and passes the code to the page.
  *
  *  A page marks the field that takes its scans with `data-scanner`. A field with `data-code` takes them while it has the focus.
- *  The field gets the code as its value, and then a keydown of Enter that submits no form. */
+ *  The field gets the event `scan`. Unless it cancels that, it gets the code as its value, and then a keydown of Enter that submits no form. */
 import {signal} from '../../common/signal';
 import {parse_isbn, split_scan} from '../base/numbers';
+import {spelled_by_keys} from './codes';
 
 /** Keys less than `pause_ms` apart are a scan if there are `long_code` or more, or `short_code` or more at under `average_ms` each. */
 const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;
@@ -38,12 +39,13 @@ function restorer(control: Element | null) {
     };
 }
 
+const by_place = ({key, code, shiftKey}: KeyboardEvent) => code === 'Minus' ? '-' : /^(Digit|Key).$/.test(code) ? (shiftKey ? code : code.toLowerCase()).at(-1) : key;
+
 /** A scanner with a US layout types "ç" for 9 on a French computer. Its code then has no digit, so this reads
  *  the physical keys instead of their characters. */
 function text_of(some: Stroke[]) {
     const events = some.map(({event}) => event);
     const is_foreign = !events.some(({key}) => /\d/.test(key)) && events.some(({code, shiftKey}) => code.startsWith('Digit') && !shiftKey);
-    const by_place = ({key, code, shiftKey}: KeyboardEvent) => code === 'Minus' ? '-' : /^(Digit|Key).$/.test(code) ? (shiftKey ? code : code.toLowerCase()).at(-1) : key;
     return events.map(event => is_foreign ? by_place(event) : event.key).join('');
 }
 
@@ -68,6 +70,7 @@ function hand_over(code: string) {
     refused_scan.value = field ? '' : code;
     if (!field) return void (refusal_timer = setTimeout(() => { refused_scan.value = ''; }, refusal_ms));
     field.focus();
+    if (!field.dispatchEvent(new CustomEvent('scan', {detail: code, cancelable: true}))) return;
     set_value(field, code);
     field.select();
     field.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter', cancelable: true}));
@@ -98,7 +101,9 @@ function read_key(event: KeyboardEvent) {
     if (is_second_enter) return;
     scanned_at = event.timeStamp;
     for (const {restore} of [...scan].reverse()) restore();
-    hand_over(text_of(scan));
+    const code = text_of(scan), by_keys = scan.map(stroke => by_place(stroke.event)).join('');
+    if (by_keys !== code) spelled_by_keys.set(code, by_keys);
+    hand_over(code);
 }
 
 /** Starts listening for scans. Returns a function that stops listening. */
