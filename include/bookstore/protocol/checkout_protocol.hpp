@@ -148,7 +148,11 @@ struct ShownOrder : shop::OrderView {
     std::optional<std::int64_t> due = {};                   ///< shop::amount_due(), unless that is 0
     /// For the staff: shop::adjustable_amounts() and shop::repayable_amounts().
     std::vector<std::int64_t> adjustable = {}, repayable = {};
-    bool overdue = false; ///< for the staff: see is_overdue()
+    bool overdue = false;                        ///< for the staff: see is_overdue()
+    std::vector<shop::Payment> refunded_to = {}; ///< shop::refunds_by_way()
+    /// For the staff: shop::payouts_of_void(), while an undo would void the sale, and in the answer to that
+    /// undo.
+    std::vector<shop::Payment> give_back = {};
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -173,7 +177,9 @@ struct ShownOrder : shop::OrderView {
                     field("due", &S::due, record::optional_since(14)),
                     field("adjustable", &S::adjustable, record::optional_since(14)),
                     field("repayable", &S::repayable, record::optional_since(14)),
-                    field("overdue", &S::overdue, record::optional_since(14)));
+                    field("overdue", &S::overdue, record::optional_since(14)),
+                    field("refunded_to", &S::refunded_to, record::optional_since(15)),
+                    field("give_back", &S::give_back, record::optional_since(15)));
     }
 
     /// Adds what follows from the account.
@@ -192,6 +198,7 @@ struct ShownOrder : shop::OrderView {
         drop_outdated_change();
         out_on = embargo();
         if (const std::int64_t amount = shop::amount_due(*this); amount > 0) due = amount;
+        refunded_to = shop::refunds_by_way(*this);
         if (!for_staff) {
             clerk = "";
             return;

@@ -248,6 +248,7 @@ struct Invoice {
     std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
     std::string place = {}; ///< OrderView::tax_place() of its figures
     bool outdated = false;  ///< the customer was corrected later; set only in the order's copy
+    bool adds_tax = false;  ///< issued from level 15 on with tax on top: its text says so
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),
@@ -260,7 +261,8 @@ struct Invoice {
                     field("paid_at", &I::paid_at, optional_since(11)),
                     field("due_at", &I::due_at, optional_since(11)),
                     field("due", &I::due, optional_since(11)), field("place", &I::place, hidden_since(11)),
-                    field("outdated", &I::outdated, hidden_since(14)));
+                    field("outdated", &I::outdated, hidden_since(14)),
+                    field("adds_tax", &I::adds_tax, hidden_since(15)));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }

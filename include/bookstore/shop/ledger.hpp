@@ -67,6 +67,12 @@ std::vector<std::int64_t> adjustable_amounts(const OrderView& order);
 std::vector<std::int64_t> repayable_amounts(const OrderView& order);
 /// The money that pages, papers and mails ask the customer for.
 std::int64_t amount_due(const OrderView& order);
+/// The money that has gone back: one sum for each method and each gift card. A failed refund does not count.
+std::vector<Payment> refunds_by_way(const OrderView& order);
+/// The same for the money that a sale has taken, also for the gift cards that it has sold.
+std::vector<Payment> tenders_of(const OrderView& sale);
+/// The money that the clerk gives back if `sale` is voided. The shop itself refunds a gift card.
+std::vector<Payment> payouts_of_void(const OrderView& sale);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
 /// The price of `returned`, which OrderView::lines_for() has given, and the shop's debt. It includes the

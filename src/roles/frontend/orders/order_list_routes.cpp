@@ -5,6 +5,7 @@
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/papers/papers.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
@@ -266,20 +267,41 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     if (const shop::StaffStep* step = shop::last_step(order);
         step != nullptr && std::ranges::count(actions, "undo") > 0)
         order.undoes = step->kind;
+    if (order.at_counter && order.undoes == shop::step_kind::shipment)
+        order.give_back = shop::payouts_of_void(order);
     if (order.is_checkout()) order.actions = std::move(actions);
     order.overdue = is_overdue(order, context.node.scheduler.wall_now());
     order.flags = flags_at(order, context.node.scheduler.wall_now());
 }
 
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
-                           int status, const shop::OrderChanged& change) {
+                           int status, const shop::OrderChanged& change,
+                           std::vector<shop::Payment> give_back) {
     const std::string tag = entity_tag(tag_number(found));
     auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer),
                                 std::move(found.unsent_mails));
+    order.give_back = std::move(give_back);
     complete_order(context, context.settings.last()->settings, order, request);
     order.put_aside = change.put_aside;
     order.taken = change.taken;
     return Reply(order, status).with("ETag", tag);
+}
+
+Handling shown_undoing(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
+                       shop::OrderChanged change) {
+    // A void removes the payments, so they are read from the sale as it was before the void's entries.
+    std::vector<shop::Payment> payouts;
+    ReadOrder wanted{.until = change.entry};
+    for (auto sale = found.order;
+         sale && sale->at_counter && sale->status != shop::order_status::completed;) {
+        wanted.number = sale->number;
+        wanted.until = shop::EntryNumber{number(wanted.until) - 1};
+        auto earlier = co_await context.link.read(wanted, request.deadline);
+        if (!earlier) co_return change_failure(base::Errc::outcome_unknown, true);
+        sale = std::move(earlier->order);
+        payouts = shop::payouts_of_void(sale.value_or(shop::OrderView()));
+    }
+    co_return shown_order(context, std::move(found), request, 200, change, std::move(payouts));
 }
 
 } // namespace bookstore::roles::frontend

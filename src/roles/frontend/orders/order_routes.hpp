@@ -33,7 +33,12 @@ std::uint64_t tag_number(const ReadOrderAnswer& found);
 inline constexpr std::uint64_t order_versions_max = 1'000'000;
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
-                           int status = 200, const shop::OrderChanged& change = {});
+                           int status = 200, const shop::OrderChanged& change = {},
+                           std::vector<shop::Payment> give_back = {});
+/// The answer to an undo, which has left the order as `found` has it. That of a void names the money to give
+/// back.
+Handling shown_undoing(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
+                       shop::OrderChanged change);
 /// Whether the day for the payment of an unpaid order has passed.
 bool is_overdue(const shop::OrderView& order, base::WallTime now);
 /// Completes `command` with the data that the request does not carry, or refuses the change.
