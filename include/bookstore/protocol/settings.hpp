@@ -97,6 +97,10 @@ inline const shop::Settings& settings_of(const cluster::Config& config, const sh
 
 /// The seller for an invoice that is issued `now`.
 shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now);
+/// shop::Issuer::asks for a step of the staff that issues an invoice to `recipient`. Null: the step cannot
+/// name one.
+bool needs_invoice_question(const shop::Settings& settings, const shop::Billing* recipient,
+                            shop::Questions confirmed);
 /// Whether payments with Stripe move no money.
 bool is_test_mode(const cluster::Config& config);
 

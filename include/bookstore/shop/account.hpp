@@ -189,6 +189,9 @@ struct Issuer {
     std::vector<std::string> bank_details = {};
     std::string locale = {}, time_zone = {};
     std::int64_t utc_offset_seconds = 0; ///< of the shop's time zone at New Year, when a series ends
+    /// Only in a command: the invoice would be incomplete, and the staff has not confirmed that. The catalog
+    /// asks after it has looked up the key, so that a repeated request gets its first answer.
+    bool asks = false;
     static constexpr auto fields() {
         constexpr record::Rules text{.optional = true, .free_text = true};
         return list(field("name", &Issuer::name, text), field("seller", &Issuer::seller, text),
@@ -196,7 +199,8 @@ struct Issuer {
                     field("bank_details", &Issuer::bank_details, text),
                     field("locale", &Issuer::locale, text), field("time_zone", &Issuer::time_zone, text),
                     field("utc_offset_seconds", &Issuer::utc_offset_seconds,
-                          {.min = -86'400, .max = 86'400, .optional = true, .hidden = true}));
+                          {.min = -86'400, .max = 86'400, .optional = true, .hidden = true}),
+                    field("asks", &Issuer::asks, hidden_since(15)));
     }
     bool operator==(const Issuer&) const = default;
 };
@@ -249,6 +253,7 @@ struct Invoice {
     std::string place = {}; ///< OrderView::tax_place() of its figures
     bool outdated = false;  ///< the customer was corrected later; set only in the order's copy
     bool adds_tax = false;  ///< issued from level 15 on with tax on top: its text says so
+    bool erased = false;    ///< it has no recipient, nor the order a customer; only frontends set it
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),
@@ -262,7 +267,8 @@ struct Invoice {
                     field("due_at", &I::due_at, optional_since(11)),
                     field("due", &I::due, optional_since(11)), field("place", &I::place, hidden_since(11)),
                     field("outdated", &I::outdated, hidden_since(14)),
-                    field("adds_tax", &I::adds_tax, hidden_since(15)));
+                    field("adds_tax", &I::adds_tax, hidden_since(15)),
+                    field("erased", &I::erased, optional_since(15)));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }
