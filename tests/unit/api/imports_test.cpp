@@ -658,6 +658,9 @@ TEST_CASE("a SKU names its book, and an order's line has the condition", "[api][
                R"({"sku": "U-7", "condition": "Worn", "variant": "Cloth", "isbn": "9780131103627"})")
         .expect(200);
     shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": [{"id": 1, "stock": 5}]})");
+    shop.staff.post("/v1/sku-lookups", R"({"sku": " u-7"})").expect(200, R"({"books": [{"id": 1}]})");
+    shop.staff.post("/v1/sku-lookups", R"({"sku": "u-8"})").expect(200, R"({"books": []})");
+    shop.staff.post("/v1/sku-lookups", R"({"sku": " "})").expect(400);
     shop.guest.get("/v1/books?sku=" + std::string(65, 'x')).expect(400);
     shop.staff.patch("/v1/books/2", R"({"sku": "u-7"})").expect(409);
     const auto deliver = [&](const char* name, const char* code) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <bookstore/base/text.hpp>
+
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
@@ -18,6 +20,23 @@ Handling search_topic(const RouteContext& context, http::Request& request, Check
     if (!request.header("Accept").value_or("").starts_with("text/html")) co_return query.error();
     const std::string words = http::percent_encode(request.parameter("q").value_or(""));
     co_return http::text_response("", 302).with("Location", "./?q=" + words);
+}
+
+struct ScannedSku {
+    std::string sku;
+    static constexpr auto fields() {
+        return record::list(record::field("sku", &ScannedSku::sku, {.min = 1, .max = shop::sku_rules.max}));
+    }
+};
+
+/// Like GET /v1/books?sku=, for a scan. It may be a gift card's code, and proxies log URLs.
+Handling look_up_sku(const RouteContext& context, http::Request& request, ScannedSku scanned) {
+    Query query;
+    query.shape = Query::Shape::books;
+    query.sku = std::move(scanned.sku);
+    http::Request read; // has no target, under which the cache would keep the answer
+    read.deadline = request.deadline;
+    co_return co_await context.reads.answer(read, std::move(query));
 }
 
 Handling add_book(const RouteContext& context, http::Request& request, shop::Book book) {
@@ -168,6 +187,7 @@ void book_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/books", {open}, &read_books<BookListQuery>);
     route(get, "/v1/books/{id}", {open}, &read_books<BookQuery>);
     route(get, "/v1/topics", {open}, &read_books<TopicsQuery>);
+    route(post, "/v1/sku-lookups", {administrator}, &look_up_sku);
     route(post, "/v1/books", change, &add_book);
     route(patch, "/v1/books/{id}", change, &edit_book);
     route(post, "/v1/stock-changes", change, &change_stock);
