@@ -333,6 +333,8 @@ struct StripeStandIn::Impl {
     json::object create_refund(Parameters given) {
         const std::size_t index = existing(given.required("payment_intent"));
         const StoredSession& session = sessions[index];
+        if (std::ranges::contains(behaviour.broken_payments, session.payment_id))
+            throw Rejection{500, "", "An unknown error has occurred.", "", "api_error"};
         const std::int64_t left = session.refundable();
         const std::int64_t amount = given.has("amount") ? given.number("amount", 1, amount_max) : left;
         json::object metadata = given.members("metadata");

@@ -34,9 +34,10 @@ bool StripeLink::is_configured(const NodeContext& context) {
     return context.outside != nullptr && !context.config.stripe.secret_key.empty();
 }
 
-StripeLink::StripeLink(ShopLink& shop, stripe::Client::Pace pace)
+StripeLink::StripeLink(ShopLink& shop, stripe::Client::Pace pace, HasHandled has_handled)
     : shop_(shop),
-      client_(*shop.context().outside, shop.context().scheduler, shop.context().config.stripe, pace) {}
+      client_(*shop.context().outside, shop.context().scheduler, shop.context().config.stripe, pace),
+      has_handled_(std::move(has_handled)) {}
 
 bool StripeLink::is_ours(const stripe::Session& session) const {
     return session.checkout != shop::EntryNumber{} &&
@@ -145,13 +146,28 @@ Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::Tim
     co_return co_await shop_.read(wanted, deadline);
 }
 
-Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
-                                          base::TimePoint deadline) {
-    CO_TRY(session, co_await find_session(std::move(payment_id), deadline));
-    std::int64_t left = session.value_or(stripe::Session()).amount;
+/// The last refund pays only what others have left, so the failure of any refund can leave money behind.
+Call<void> StripeLink::review_stray_refund(std::string payment_id, base::TimePoint deadline) {
+    CO_TRY(found, co_await find_stray(payment_id, deadline));
+    const shop::StrayPayment stray = found.value_or(shop::StrayPayment());
+    if (stray.status != shop::stray_status::refunded) co_return base::result<void>();
+    const bool is_handled = has_handled_ && has_handled_(stray); // first, so that the list has its refund
+    const stripe::Filter filter{payment_id};
+    CO_TRY(refunds, co_await client_.all<stripe::Refund>(filter, deadline));
+    std::int64_t left = stray.amount;
     for (const stripe::Refund& refund : refunds)
         left -= refund.failed ? 0 : refund.amount;
-    co_return left;
+    // Stripe lacks the last refund while it waits to be sent, or if others had left nothing to send. Only the
+    // staff's refund may go on waiting: the staff may have paid by hand after a failure that a restore has
+    // lost.
+    const bool is_automatic = stray.refund == stray.id;
+    const bool is_sent = std::ranges::contains(refunds, stray.refund, &stripe::Refund::entry);
+    if (left <= 0 || !(is_sent || is_handled || is_automatic)) co_return base::result<void>();
+    stripe::Refund last{};
+    last.payment_id = payment_id;
+    last.entry = stray.refund;
+    last.failed = true;
+    co_return co_await note_refund(std::nullopt, std::move(last), deadline);
 }
 
 Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::TimePoint deadline) {
@@ -165,8 +181,8 @@ Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::T
     if (!current) co_return current.error();
     const std::optional<shop::OrderView>& order = current->order;
     if (!order && std::ranges::any_of(refunds, &stripe::Refund::failed)) {
-        CO_TRY(left, co_await money_left(payment_id, refunds, deadline));
-        if (left <= 0) co_return current;
+        CO_CHECK(co_await review_stray_refund(payment_id, deadline));
+        co_return current;
     }
     std::ranges::reverse(refunds);
     for (const stripe::Refund& refund : refunds) {
@@ -219,12 +235,8 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
                                    base::TimePoint deadline) {
     if (!order) {
         if (!refund.failed) co_return base::result<void>();
-        // A restore may have lost this refund's entry, and a later entry may rely on the refund. Entry number
-        // 0 applies the failure to the payment's last refund.
-        CO_TRY(journal, co_await journal_status(deadline));
-        const shop::EntryNumber entry = refund.entry < journal.restored ? shop::EntryNumber{} : refund.entry;
         shop::CatalogCommand command = shop::ChangeStrayPayment{
-            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, entry, author()};
+            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, refund.entry, author()};
         const auto outcome = co_await shop_.propose(std::move(command), deadline);
         co_return outcome ? base::result<void>() : outcome.error();
     }
@@ -243,6 +255,25 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
     command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed,
                                   refund.pending, is_lost(*order, refund)};
     co_return co_await change_order(std::move(command), deadline);
+}
+
+Call<void> StripeLink::note_waiting(shop::Entry entry, base::TimePoint deadline) {
+    const ReadOrder wanted{.payment_id = entry.payment_id};
+    CO_TRY(known, co_await shop_.read(wanted, deadline));
+    const shop::OrderView order = known.order.value_or(shop::OrderView());
+    const std::string first = std::to_string(number(entry.number));
+    bool has_begun = false;
+    for (const shop::Refund& refund : order.refunds) {
+        const bool is_own = refund.id.find_first_not_of("0123456789") == std::string::npos;
+        const bool follows = has_begun && is_own && refund.method == shop::money_method::stripe;
+        if (refund.id != first && !follows) continue;
+        has_begun = true;
+        if (refund.pending || refund.failed) continue;
+        shop::ChangeOrder command{shop::ChangeOrder::Action::note_refund, order.number};
+        command.refund = shop::Refund{.id = refund.id, .amount = refund.amount, .pending = true};
+        CO_CHECK(co_await change_order(std::move(command), deadline));
+    }
+    co_return base::result<void>();
 }
 
 /// A refusal is final, so it counts as done. `audit` shows the difference.
@@ -284,7 +315,9 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     }
     if (!has_failed) {
         CO_TRY(refund, co_await make_refund(entry, known.order, deadline));
-        if (!refund.failed && !refund.pending) co_return base::result<void>();
+        const shop::Refund* booked = known.order ? refund_of(*known.order, entry.number) : nullptr;
+        const bool has_waited = booked != nullptr && booked->pending;
+        if (!refund.failed && !refund.pending && !has_waited) co_return base::result<void>();
         if (refund.failed)
             base::log::warning("Stripe has refused a refund; the staff has to return the money",
                                {{"entry", number(entry.number)}, {"reason", client_.problem()}});
@@ -353,6 +386,9 @@ Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<sh
         std::optional<stripe::Request> request = stripe::create_refund(refund);
         base::result<std::string> answer = Errc::invalid_argument;
         if (request) answer = co_await client_.send(*request, deadline);
+        // Stripe repeats this failure for a day. Each attempt tries to note that.
+        if (!answer && answer.error() == Errc::outcome_unknown)
+            std::ignore = co_await note_waiting(entry, deadline);
         if (!answer && answer.error() != Errc::invalid_argument) co_return answer.error();
         const auto created = answer ? stripe::parse_refund(*answer) : std::nullopt;
         if (answer && !created) co_return Errc::protocol_error;

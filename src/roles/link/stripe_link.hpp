@@ -18,7 +18,10 @@ public:
     /// Whether the process has what a StripeLink needs.
     static bool is_configured(const NodeContext& context);
 
-    StripeLink(ShopLink& shop, stripe::Client::Pace pace);
+    /// Whether refund() has finished with the last refund of a stray payment. Only the order leader knows.
+    using HasHandled = std::function<bool(const shop::StrayPayment& stray)>;
+
+    StripeLink(ShopLink& shop, stripe::Client::Pace pace, HasHandled has_handled = {});
 
     stripe::Client& client() { return client_; }
     /// Whether a session was made by this shop, and not by another user of the account.
@@ -34,7 +37,8 @@ public:
     Call<void> review(std::string payment_id, base::TimePoint deadline);
     /// Commits what an event tells. Reads the object of a thin one first.
     Call<void> receive(stripe::Event event, base::TimePoint deadline);
-    /// Makes the refund that `entry` asks for, once, or commits that Stripe refuses it.
+    /// Makes the refund that `entry` asks for, once, or commits that Stripe refuses it. The payment's earlier
+    /// refunds must be finished.
     Call<void> refund(shop::Entry entry, base::TimePoint deadline);
 
     /// The state of the catalog's journal. not_ready while the catalog waits after a restore.
@@ -44,9 +48,9 @@ private:
     Call<ReadOrderAnswer> find_payment(std::string payment_id, base::TimePoint deadline);
     /// Nothing: the payment is not of a session of this shop.
     Call<std::optional<stripe::Session>> find_session(std::string payment_id, base::TimePoint deadline);
-    /// The amount of the payment, less those of `refunds` that have not failed.
-    Call<std::int64_t> money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
-                                  base::TimePoint deadline);
+    /// Commits that the refund of a stray payment has failed, if the customer lacks money that is not on its
+    /// way.
+    Call<void> review_stray_refund(std::string payment_id, base::TimePoint deadline);
     /// Returns the payment's order as it was before.
     Call<ReadOrderAnswer> review_refunds(std::string payment_id, base::TimePoint deadline);
     /// Commits the money of a stray payment that has left the account.
@@ -60,6 +64,8 @@ private:
     /// Finds or creates it at Stripe. The result has the entry's number as its id.
     Call<stripe::Refund> make_refund(shop::Entry entry, std::optional<shop::OrderView> order,
                                      base::TimePoint deadline);
+    /// Marks the refund of `entry` as pending, and the order's later ones at Stripe, which wait behind it.
+    Call<void> note_waiting(shop::Entry entry, base::TimePoint deadline);
     /// `order`: nothing for a stray payment.
     Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
                            base::TimePoint deadline);
@@ -68,6 +74,7 @@ private:
 
     ShopLink& shop_;
     stripe::Client client_;
+    HasHandled has_handled_;
 };
 
 } // namespace bookstore::roles::payments

@@ -1,6 +1,8 @@
 #include "roles/order/journal_consumer.hpp"
 
 #include <algorithm>
+#include <deque>
+#include <map>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
@@ -18,6 +20,15 @@ struct ConsumerService final : Service {
     static constexpr base::Duration group_call_time = base::seconds(5);
     static constexpr std::size_t page_entries = 256;
 
+    /// An entry that has failed, and the later ones of its lane. Never empty.
+    struct Lane {
+        std::deque<shop::Entry> entries;
+        Backoff backoff;
+        std::string reason;
+
+        shop::EntryNumber position() const { return shop::EntryNumber{number(entries.front().number) - 1}; }
+    };
+
     ConsumerService(const ServiceContext& context, JournalConsumer given)
         : node(context.node),
           replica(context.replica),
@@ -25,7 +36,7 @@ struct ConsumerService final : Service {
           task(node, replica,
                {.name = options.name,
                 .pause = [] { return poll_interval; },
-                .reset = [this] { has_position = false; },
+                .reset = [this] { forget(); },
                 .is_due = [this] { return is_due(); },
                 .run = [this] { return run(); },
                 .report = [this](const std::string& why) { failed(why); },
@@ -35,26 +46,42 @@ struct ConsumerService final : Service {
     void stop() override { task.stop(); }
 
     std::vector<std::string> stuck() const override {
-        if (!task.backoff.is_stuck() || !task.active()) return {};
-        return {options.name + " is stuck after entry " + std::to_string(number(position)) + ": " + reason};
+        const auto stuck_after = [&](shop::EntryNumber entry, const std::string& why) {
+            return options.name + " is stuck after entry " + std::to_string(number(entry)) + ": " + why;
+        };
+        if (!task.active()) return {};
+        if (task.backoff.is_stuck()) return {stuck_after(position, reason)};
+        for (const auto& [name, lane] : lanes)
+            if (lane.backoff.is_stuck()) return {stuck_after(lane.position(), lane.reason)};
+        return {};
+    }
+
+    void forget() {
+        has_position = false;
+        lanes.clear();
     }
 
     shop::EntryNumber head() const { return replica.state().cursor().number; }
     base::TimePoint deadline() const { return node.scheduler.now() + group_call_time; }
 
     bool is_due() const {
-        return node.time->is_known() && (task.backoff.failures > 0 || !has_position || position < head());
+        return node.time->is_known() &&
+               (task.backoff.failures > 0 || !has_position || position < head() || !lanes.empty());
     }
 
     base::Duration failing_for() const {
         const base::TimePoint now = node.scheduler.now();
-        return std::max(task.backoff.failing_for(now),
-                        options.queued != nullptr ? options.queued->failing_for(now) : base::Duration{});
+        base::Duration longest = task.backoff.failing_for(now);
+        if (options.queued != nullptr) longest = std::max(longest, options.queued->failing_for(now));
+        for (const auto& [name, lane] : lanes)
+            longest = std::max(longest, lane.backoff.failing_for(now));
+        return longest;
     }
 
     awaitable<void> run() {
         Failure failure;
         if (!has_position) failure = co_await find_position();
+        if (!lanes.empty()) co_await retry_lanes();
         if (!failure) failure = co_await store_if_due();
         // Entries that arrive meanwhile wait for the next check, so that they are read in pages.
         for (const shop::EntryNumber end = head(); !failure && task.active() && position < end;)
@@ -126,13 +153,58 @@ struct ConsumerService final : Service {
             co_return unreadable(base::Errc::storage_failed);
         const bool wanted = options.wants(entry);
         if (wanted) {
-            Failure failure =
-                co_await options.handle(entry, node.scheduler.now() + JournalConsumer::handle_time);
+            Failure failure = co_await handle_or_queue(entry);
             if (failure) co_return failure;
         }
         position = entry.number;
         store_due = store_due || wanted || ++passed_entries >= JournalConsumer::passed_entries_max;
         co_return std::nullopt;
+    }
+
+    awaitable<Failure> handle_or_queue(const shop::Entry& entry) {
+        const std::string name = options.lane ? options.lane(entry) : "";
+        if (const auto waiting = lanes.find(name); waiting != lanes.end()) {
+            waiting->second.entries.push_back(entry);
+            waiting->second.backoff.next_attempt = node.scheduler.now();
+            co_return std::nullopt;
+        }
+        Failure failure = co_await options.handle(entry, node.scheduler.now() + JournalConsumer::handle_time);
+        if (!failure || name.empty() || lanes.size() >= JournalConsumer::waiting_lanes_max) co_return failure;
+        Lane& lane = lanes[name];
+        lane.entries.push_back(entry);
+        postpone(lane, std::move(*failure));
+        co_return std::nullopt;
+    }
+
+    /// Gives way to new entries after each attempt, because an attempt can take its whole time.
+    awaitable<void> retry_lanes() {
+        for (auto next = lanes.begin(); next != lanes.end() && task.active();) {
+            const auto current = next++;
+            Lane& lane = current->second;
+            if (lane.backoff.next_attempt > node.scheduler.now()) continue;
+            Failure failure = co_await options.handle(lane.entries.front(),
+                                                      node.scheduler.now() + JournalConsumer::handle_time);
+            if (failure) {
+                postpone(lane, std::move(*failure));
+            } else {
+                store_due = true;
+                lane.backoff = {};
+                lane.entries.pop_front();
+                if (lane.entries.empty()) lanes.erase(current);
+            }
+            if (task.backoff.failures == 0 && position < head()) break;
+        }
+    }
+
+    /// A lane may wait for days, so its pause grows to an eighth of that time.
+    void postpone(Lane& lane, std::string why) {
+        const base::TimePoint now = node.scheduler.now();
+        lane.backoff.fail(now, node.random);
+        const base::Duration pause =
+            std::min(lane.backoff.failing_for(now) / 8, JournalConsumer::lane_pause_max);
+        lane.backoff.next_attempt = std::max(lane.backoff.next_attempt, now + pause);
+        lane.reason = std::move(why);
+        warn(lane.position(), lane.reason);
     }
 
     awaitable<Failure> store_if_due() {
@@ -141,7 +213,10 @@ struct ConsumerService final : Service {
             Failure failure = co_await options.commit(deadline());
             if (failure) co_return failure;
         }
-        std::string command = shop::encode(shop::OrderCommand{shop::AdvanceFollower{options.name, position}});
+        shop::EntryNumber cursor = position;
+        for (const auto& [name, lane] : lanes)
+            cursor = std::min(cursor, lane.position());
+        std::string command = shop::encode(shop::OrderCommand{shop::AdvanceFollower{options.name, cursor}});
         const auto applied = co_await replica.propose(std::move(command), deadline());
         if (!applied) co_return "cannot store the cursor: " + applied.error().message();
         if (applied->outcome != shop::encode(shop::OrderOutcome{shop::Done{}}))
@@ -158,12 +233,15 @@ struct ConsumerService final : Service {
 
     void failed(std::string why) {
         if (!task.active()) return;
-        const base::TimePoint now = node.scheduler.now();
-        task.backoff.fail(now, node.random);
+        task.backoff.fail(node.scheduler.now(), node.random);
         reason = std::move(why);
-        if (log_limit.pass(now))
+        warn(position, reason);
+    }
+
+    void warn(shop::EntryNumber after, const std::string& why) {
+        if (log_limit.pass(node.scheduler.now()))
             base::log::warning("cannot handle an entry of the journal; will try again",
-                               {{"work", options.name}, {"after", number(position)}, {"reason", reason}});
+                               {{"work", options.name}, {"after", number(after)}, {"reason", why}});
     }
 
     void succeeded() {
@@ -180,7 +258,8 @@ struct ConsumerService final : Service {
     bool has_position = false;
     shop::EntryNumber position{}; ///< the last entry that was handled or passed; the cursor may be behind it
     bool store_due = false;
-    std::uint64_t passed_entries = 0; ///< since the cursor was stored
+    std::uint64_t passed_entries = 0;  ///< since the cursor was stored
+    std::map<std::string, Lane> lanes; ///< those that wait
 
     std::string reason; ///< of the last failure
     base::LogLimit log_limit{base::seconds(60)};

@@ -2,7 +2,7 @@
 
 /// \file
 /// A reader of the journal with a replicated cursor, run by the order group's leader: mail, a webhook's
-/// endpoint, or refunds. Each entry is handled at least once and in order.
+/// endpoint, or refunds. Each entry is handled at least once, and in order within its lane.
 
 #include "roles/order/services.hpp"
 
@@ -14,6 +14,9 @@ struct JournalConsumer {
     static constexpr base::Duration unstored_time_max = base::milliseconds(100);
     /// It is also stored after this many entries that were not handled.
     static constexpr std::uint64_t passed_entries_max = 10'000;
+    /// When this many lanes wait, the next entry that fails holds up all later ones.
+    static constexpr std::size_t waiting_lanes_max = 100;
+    static constexpr base::Duration lane_pause_max = std::chrono::minutes(30);
 
     std::string name; ///< of its cursor, and in logs and metrics; it has no secret
     /// Where it begins when it has no cursor: after this entry. Empty: after the entries from before this
@@ -25,6 +28,9 @@ struct JournalConsumer {
     std::function<boost::asio::awaitable<std::optional<std::string>>(shop::Entry entry,
                                                                      base::TimePoint deadline)>
         handle;
+    /// An entry that fails holds up only the later entries of its lane; without a lane, all. The cursor stays
+    /// before the oldest waiting entry, so a new leader repeats all entries from there.
+    std::function<std::string(const shop::Entry& entry)> lane = {};
     /// Commits what handle() has gathered, before the cursor passes those entries. Returns like handle().
     std::function<boost::asio::awaitable<std::optional<std::string>>(base::TimePoint deadline)> commit = {};
     /// Of the work that handle() has only queued, for stuck_gauge(). It outlives the consumer.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
@@ -26,7 +27,8 @@ public:
         : node_(context.node),
           replica_(context.replica),
           shop_(context.link),
-          stripe_(context.link, {call_spacing, call_spacing}),
+          stripe_(context.link, {call_spacing, call_spacing},
+                  std::bind_front(&PaymentService::has_handled, this)),
           refunds_(make_service(context, refund_consumer())) {}
 
     void start() override {
@@ -217,12 +219,28 @@ private:
         if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
         const std::function<bool()> goes_on = [this] { return sweeper_.active(); };
         auto swept = co_await sweep_->run(goes_on);
+        co_await review_unhandled();
         if (swept && now() >= next_review_) swept = co_await review_undecided();
         backoff.count(!swept, now());
         if (!swept) sweep_reason_ = stripe_.describe(swept.error());
         const base::seconds retry(backoff.is_stuck() ? 60 : 5);
         backoff.next_attempt =
             now() + (swept ? idle_pause(sweep_pause) : slowed(retry, backoff.since, sweep_pause));
+    }
+
+    /// See StripeLink::HasHandled. If the answer is no, the next sweep reviews the payment again.
+    bool has_handled(const shop::StrayPayment& stray) {
+        if (replica_.state().follower("refunds") >= stray.refund) return true;
+        unhandled_.insert(stray.payment_id);
+        return false;
+    }
+
+    awaitable<void> review_unhandled() {
+        const std::set<std::string> payments = std::exchange(unhandled_, {});
+        for (const std::string& payment_id : payments) {
+            const auto reviewed = co_await stripe_.review(payment_id, deadline());
+            if (!reviewed && reviewed.error() != base::Errc::invalid_argument) unhandled_.insert(payment_id);
+        }
     }
 
     /// Refunds and disputes can stay undecided for longer than a sweep looks back.
@@ -264,7 +282,8 @@ private:
                                (entry.refund > 0 && !entry.payment_id.empty() && entry.refund_id.empty());
                     },
                 .handle = [this](shop::Entry entry,
-                                 base::TimePoint until) { return handle(std::move(entry), until); }};
+                                 base::TimePoint until) { return handle(std::move(entry), until); },
+                .lane = [](const shop::Entry& entry) { return entry.payment_id; }};
     }
 
     awaitable<std::optional<std::string>> handle(shop::Entry entry, base::TimePoint until) {
@@ -311,6 +330,7 @@ private:
     std::string reason_; ///< of the last failure for a checkout whose time is over
     std::unique_ptr<payments::Sweep> sweep_, restore_sweep_;
     std::string sweep_reason_;
+    std::set<std::string> unhandled_;   ///< see has_handled()
     shop::EntryNumber swept_restore_{}; ///< the entry that restore_sweep_ is for
     /// A follower without a cursor begins here at the latest, so that it meets the last restore. Nothing:
     /// the follower has not started.

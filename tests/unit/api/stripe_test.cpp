@@ -9,10 +9,12 @@
 namespace bookstore::api::stripe_test {
 
 struct StripeShop {
-    Shop shop{{.settings =
-                   "[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = https://books.example\n"
-                   "delivery = pickup 0\nhold-seconds = 1800",
-               .books = R"({"id": 1, "title": "Émile", "topic": "t", "cost": 1200, "stock": 1000}
+    std::string hold_seconds = "1800"; ///< a shop with a short hold sweeps often
+    Shop shop{
+        {.settings = "[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = https://books.example\n"
+                     "delivery = pickup 0\nhold-seconds = " +
+                     hold_seconds,
+         .books = R"({"id": 1, "title": "Émile", "topic": "t", "cost": 1200, "stock": 1000}
                            {"id": 2, "title": "The last copy", "topic": "t", "cost": 900, "stock": 1}
                            {"id": 3, "title": "A postcard", "topic": "t", "cost": 20, "stock": 5})"}};
     outside::StripeStandIn& stripe = shop.outside.stripe;
@@ -35,6 +37,16 @@ struct StripeShop {
     }
     std::int64_t stock(int item) const {
         return shop.guest.get(filled("/v1/books/$", item)).number("/stock");
+    }
+    /// Returns the paid checkout.
+    Answer order_by_staff() {
+        Answer checkout = shop.staff.post("/v1/checkouts", card_cart(1)).expect(201);
+        REQUIRE(pay(checkout));
+        shop.run_for(base::milliseconds(200));
+        return checkout;
+    }
+    bool is_stuck() const {
+        return shop.peer.at("order-0").get("/heartbeat").json("").as_object().contains("stuck");
     }
     /// After Stripe's events have come.
     Answer first_order() {
@@ -113,11 +125,118 @@ TEST_CASE_METHOD(StripeShop, "the staff learns of a failed refund whose entry a 
     CHECK(session(late).refunds.size() == 2);
 }
 
+TEST_CASE_METHOD(StripeShop, "a refund that Stripe answers with 500 holds up only its own payment",
+                 "[api][stripe]") {
+    const Answer broken = order_by_staff(), second = order_by_staff(), third = order_by_staff();
+    stripe.behaviour().broken_payments = {session(broken).payment_id};
+    shop.staff.post("/v1/orders/1/shipment").expect(200);
+    shop.staff.post("/v1/orders/1/returns", R"({"refund": 200})").expect(201);
+    shop.staff.post("/v1/orders/2/cancellation").expect(200);
+    shop.run_for(base::seconds(10));
+    CHECK(refunds(second) == "[1200]");
+    CHECK(is_stuck());
+
+    shop.restart("order-0");
+    shop.staff.post("/v1/orders/1/returns", R"({"refund": 300})").expect(201);
+    shop.staff.post("/v1/orders/3/cancellation").expect(200);
+    shop.run_for(base::seconds(5));
+    CHECK(refunds(third) == "[1200]");
+    CHECK(refunds(broken) == "[]");
+    first_order().expect(200, R"({"flags": ["refund_waiting"]})");
+    shop.guest.key(broken.text("/key"))
+        .get("/v1/orders/1")
+        .expect(200, R"({"refunds": [{"amount": 200, "pending": true}, {"amount": 300, "pending": true}]})");
+
+    stripe.behaviour().broken_payments = {};
+    const bool has_new_leader = GENERATE(false, true);
+    if (has_new_leader) shop.restart("order-0");
+    shop.run_until([&] {
+        shop.lose_stripe_events();
+        return refunds(broken) == "[200,300]";
+    });
+    first_order().expect(200, R"({"refunded": 500, "refunds": [{"pending": null}, {"pending": null}]})");
+    CHECK(refunds(second) == "[1200]");
+    CHECK(refunds(third) == "[1200]");
+    CHECK_FALSE(is_stuck());
+}
+
+TEST_CASE_METHOD(StripeShop, "when the refunds of 100 payments wait, one more holds up all",
+                 "[api][stripe][limits]") {
+    std::vector<Answer> checkouts;
+    const auto cancel_new_order = [&](bool is_broken) {
+        checkouts.push_back(order_by_staff());
+        if (is_broken) stripe.behaviour().broken_payments.push_back(session(checkouts.back()).payment_id);
+        shop.staff.post(filled("/v1/orders/$/cancellation", checkouts.size())).expect(200);
+    };
+    for (int i = 0; i < 100; ++i)
+        cancel_new_order(true);
+    cancel_new_order(false);
+    shop.run_until([&] { return refunds(checkouts.back()) == "[1200]"; });
+    cancel_new_order(true);
+    cancel_new_order(false);
+    shop.run_for(base::seconds(30));
+    CHECK(refunds(checkouts.back()) == "[]");
+
+    stripe.behaviour().broken_payments = {};
+    shop.run_until([&] { return stripe.balance("eur") == 0; });
+}
+
+TEST_CASE("an old failed refund does not fail the staff's new one", "[api][stripe]") {
+    StripeShop at{GENERATE("1800", "10")};
+    Shop& shop = at.shop;
+    shop.back_up();
+    const Answer lost = at.order_by_staff();
+    const auto session = at.session(lost);
+    shop.staff.post("/v1/orders/1/cancellation").expect(200);
+    shop.run_until([&] { return at.refunds(lost) == "[1200]"; });
+    REQUIRE(at.stripe.fail_refund(session.id, at.session(lost).refunds.at(0).id, shop.now()));
+    const std::string old_event = at.stripe.take_events(shop.now()).back();
+    shop.restore();
+    shop.run_for(base::seconds(10));
+
+    at.stripe.behaviour().broken_payments = {session.payment_id};
+    shop.staff.post("/v1/payments/" + session.payment_id + "/refund").expect(200);
+    shop.guest.with("Stripe-Signature", at.stripe.signature(old_event, shop.now()))
+        .post("/v1/stripe/events", old_event)
+        .expect(200);
+    shop.restart("order-0"); // a new leader's sweep meets the old refund, too
+    shop.run_for(base::seconds(10));
+    at.stripe.behaviour().broken_payments = {};
+    shop.run_until([&] { return at.refunds(lost) == "[1200,1200]"; });
+    shop.run_for(base::seconds(10));
+    shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded"}]})");
+}
+
+TEST_CASE("the staff learns of a failed refund that has left its own with nothing to send", "[api][stripe]") {
+    StripeShop at{"10"};
+    Shop& shop = at.shop;
+    shop.back_up();
+    const Answer lost = at.order_by_staff(), other = at.order_by_staff();
+    const auto session = at.session(lost);
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    const bool other_waits =
+        GENERATE(false, true); // then the cursor does not show what the leader has handled
+    if (other_waits) at.stripe.behaviour().broken_payments = {at.session(other).payment_id};
+    shop.staff.post("/v1/payments/" + at.session(other).payment_id + "/refund").expect(200);
+
+    REQUIRE(at.stripe.refund(session.id, 1200, shop.now()));
+    shop.lose_stripe_events();
+    shop.staff.post("/v1/payments/" + session.payment_id + "/refund").expect(200);
+    shop.run_for(base::seconds(5));
+    REQUIRE(at.stripe.fail_refund(session.id, at.session(lost).refunds.at(0).id, shop.now()));
+    shop.run_for(base::seconds(10));
+    at.stripe.behaviour().broken_payments = {};
+    shop.run_until(
+        [&] { return each(shop.staff.all("/v1/payments", "payments"), "reason").contains("refund_failed"); });
+    CHECK(at.refunds(lost) == "[1200]");
+}
+
 TEST_CASE_METHOD(StripeShop, "an amount below Stripe's minimum reserves nothing", "[api][stripe]") {
     check_out(shop, card_cart(3)).expect(422, R"({"type": "urn:bookstored:payment-refused"})");
     CHECK(stock(3) == 5);
     shop.settle();
-    CHECK_FALSE(shop.peer.at("order-0").get("/heartbeat").json("").as_object().contains("stuck"));
+    CHECK_FALSE(is_stuck());
 }
 
 TEST_CASE_METHOD(StripeShop, "refunds and disputes reach the other side, by thin and by large events",
