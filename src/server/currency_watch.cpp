@@ -3,23 +3,75 @@
 #include <fstream>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/consensus/types.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/methods.hpp>
+#include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::server {
 namespace {
 
-/// Returns the currency stored in the data directory; empty before the first sale.
-std::string stored_currency(const cluster::Config& config) {
+/// Returns the currency stored in `folder`, or an empty text.
+std::string currency_in(const std::filesystem::path& folder) {
     std::string code;
-    std::ifstream(config.data_dir / storage::currency_file) >> code;
+    std::ifstream(folder / storage::currency_file) >> code;
     return code;
+}
+
+void write_currency(const std::filesystem::path& folder, const std::string& code) {
+    storage::File file(folder / storage::currency_file, storage::File::Mode::truncate);
+    file.append(code + "\n");
+    file.sync_data();
+    storage::sync_directory(folder);
+}
+
+/// Fixes the currency. The catalog's copy goes, so that the owner has one file to remove after a mistake.
+void fix_currency(const std::filesystem::path& data_dir, const std::string& code) {
+    write_currency(data_dir, code);
+    std::filesystem::remove(data_dir / "catalog" / storage::currency_file);
+}
+
+/// Replays the whole log in `folder`: an entry that is not committed yet may still be.
+bool has_sale(const std::string& folder) {
+    shop::CatalogState state;
+    std::uint64_t applied = storage::check_sqlite_state(folder, state).index;
+    for (const storage::LogEntry& entry : storage::inspect_log(folder).entries) {
+        if (entry.index != applied + 1) continue;
+        applied = entry.index;
+        if (entry.kind != std::to_underlying(consensus::EntryKind::command)) continue;
+        const auto commands =
+            replication::read_views(*entry.payload).value_or(std::vector<std::string_view>());
+        for (const std::string_view command : commands)
+            state.apply_without_result(command);
+    }
+    return state.last_order() != shop::OrderNumber{} || !state.gift_cards({}, "", 1).empty();
 }
 
 } // namespace
 
+void recover_currency(const cluster::Config& config) {
+    const std::filesystem::path folder = config.data_dir / "catalog";
+    const std::string former = currency_in(folder);
+    if (!former.empty() && former != config.currency && has_sale(folder))
+        fix_currency(config.data_dir, former);
+}
+
+roles::Disks with_currency(roles::Disks disks, const cluster::Config& config) {
+    disks.open = [&config, open = std::move(disks.open)](const std::string& group,
+                                                         std::span<const base::Table> tables) {
+        roles::GroupDisk disk = open(group, tables);
+        const std::filesystem::path folder = config.data_dir / group;
+        if (group == "catalog" && currency_in(config.data_dir).empty() &&
+            currency_in(folder) != config.currency)
+            write_currency(folder, config.currency);
+        return disk;
+    };
+    return disks;
+}
+
 void require_stored_currency(const cluster::Config& config) {
-    const std::string stored = stored_currency(config);
+    const std::string stored = currency_in(config.data_dir);
     if (stored.empty() || stored == config.currency) return;
     throw cluster::ConfigError(
         "shop.currency = " + config.currency + ": this shop has sold in " + stored +
@@ -30,7 +82,7 @@ void require_stored_currency(const cluster::Config& config) {
 }
 
 CurrencyWatch::CurrencyWatch(roles::NodeContext context)
-    : context_(std::move(context)), is_stored_(!stored_currency(context_.config).empty()) {}
+    : context_(std::move(context)), is_stored_(!currency_in(context_.config.data_dir).empty()) {}
 
 boost::asio::awaitable<void> CurrencyWatch::run(std::function<bool()> is_ready) {
     while (!is_stored_) {
@@ -43,12 +95,19 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
     const std::vector<net::Endpoint> catalogs = context_.directory->of(cluster::Role::catalog);
     const base::TimePoint deadline = context_.scheduler.now() + answer_time;
     const roles::FetchJournal head;
+    const roles::FindCards any_card{.limit = 1}; // a sale of only gift cards has no order number
     for (std::size_t asked = 0; asked < catalogs.size() && !is_stored_; ++asked) {
         if (const net::Endpoint& catalog = catalogs[leader_ % catalogs.size()];
             !cluster::is_retired(catalog)) {
             const auto answer = co_await roles::call_process(context_.transport, catalog,
                                                              roles::method::fetch_journal, head, deadline);
             if (answer && answer->last_order != shop::OrderNumber{}) store();
+            if (answer && !is_stored_ && answer->journal.head.number != no_cards_at_) {
+                const auto cards = co_await roles::call_process(
+                    context_.transport, catalog, roles::method::find_cards, any_card, deadline);
+                if (cards && cards->gift_cards.empty()) no_cards_at_ = answer->journal.head.number;
+                if (cards && !cards->gift_cards.empty()) store();
+            }
             if (answer) break;
         }
         ++leader_;
@@ -60,12 +119,7 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
 void CurrencyWatch::store() {
     if (std::exchange(is_stored_, true)) return;
     writer_ = base::make_thread_worker(context_.scheduler, "currency");
-    auto job = [folder = context_.config.data_dir, code = context_.config.currency] {
-        storage::File file(folder / storage::currency_file, storage::File::Mode::truncate);
-        file.append(code + "\n");
-        file.sync_data();
-        storage::sync_directory(folder);
-    };
+    auto job = std::bind_front(&fix_currency, context_.config.data_dir, context_.config.currency);
     writer_->submit(std::move(job), [](const std::exception_ptr& failure) {
         if (failure)
             base::log::warning("cannot store the shop's currency", {{"reason", base::describe(failure)}});

@@ -1,13 +1,22 @@
 #pragma once
 /// \file
 /// Plain purchases record no currency, so changing the shop's currency would change their amounts' meaning.
-/// From the first sale on, each process therefore keeps the currency in its data directory.
+/// From the first sale on, each process therefore keeps the currency in its data directory. A process learns
+/// of that sale only afterwards, so until then each member of the catalog group keeps the currency beside its
+/// log.
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::server {
 
 /// Throws cluster::ConfigError if the data directory of `config` has another currency.
 void require_stored_currency(const cluster::Config& config);
+
+/// Stores the former currency if `config` has a new one, and the catalog's data in its directory has a sale.
+/// Blocks. The caller has locked the directory.
+void recover_currency(const cluster::Config& config);
+
+/// Returns `disks`, which write the currency whenever they open the catalog's log. `config` outlives them.
+roles::Disks with_currency(roles::Disks disks, const cluster::Config& config);
 
 /// Thread: the loop. Everything in `context` outlives it.
 class CurrencyWatch {
@@ -26,7 +35,8 @@ private:
 
     roles::NodeContext context_;
     bool is_stored_;
-    std::size_t leader_ = 0; ///< the id of the catalog replica that is asked first
+    std::size_t leader_ = 0;          ///< the id of the catalog replica that is asked first
+    shop::EntryNumber no_cards_at_{}; ///< the shop had no gift card at this entry
     std::unique_ptr<base::Worker> writer_;
 };
 

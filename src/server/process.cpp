@@ -350,7 +350,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
                  fingerprint_, connect_),
       client_(loop_, *scheduler_, {}, connect_),
       outside_(is_rehearsal(config_) ? nullptr : outside::make_curl_network(*scheduler_)),
-      nodes_(make_nodes(context(), files_in(directory, *scheduler_),
+      nodes_(make_nodes(context(), with_currency(files_in(directory, *scheduler_), config_),
                         roles::http_probe(client_, config_.credentials.cluster),
                         [this] { return own_metrics(); })),
       router_(routes(), config_.credentials),
@@ -701,6 +701,7 @@ int run(const cluster::Config& configured, Reread reread) {
     const storage::DataDirectory directory(config.data_dir);
     if (std::filesystem::exists(config.permit())) config.needs_permit = false;
     check_start(config, directory);
+    recover_currency(config);
     require_stored_currency(config);
     const auto sockets = sockets_of_systemd(config);
     require_credentials_for(sockets, config);

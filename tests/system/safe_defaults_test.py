@@ -70,6 +70,30 @@ class Currency(unittest.TestCase):
         for file in (process.data / 'currency' for process in shop.processes.values()):
             wait_until(lambda: file.exists() and file.read_text() == 'GBP\n', what='the stored currency')
 
+    def test_a_kill_right_after_the_first_sale_does_not_free_it(self):
+        def sell_a_card(shop):
+            body = {'gift_cards': [{'amount': 2500, 'code': 'BCDFGHJKLNPRSTUV'}], 'payments': [{'method': 'cash'}]}
+            self.assertEqual(201, shop.post('/v1/sales', body, headers={'Idempotency-Key': 'card'}).status)
+
+        def kill(shop):
+            for process in shop.processes.values():
+                process.kill()
+
+        for sell in (lambda shop: shop.bought((2, 1)), sell_a_card):
+            with Shop(1, 1, 1, QUICK_ELECTIONS) as shop:
+                shop.start('--shop.currency=EUR')
+                self.assertEqual(409, shop.order((2, 1000)).status)    # a refusal is no sale
+                kill(shop)
+                shop.start()
+                sell(shop)
+                kill(shop)
+                done = subprocess.run(shop['catalog', 0].command('--shop.currency=JPY'), capture_output=True,
+                                      text=True, timeout=TIMEOUT_S)
+                self.assertEqual(2, done.returncode)
+                self.assertIn('has sold in USD', done.stderr)
+                shop.start()
+                wait_until((shop.frontend().data / 'currency').exists, what='the stored currency')
+
 
 class Init(unittest.TestCase):
     def test_a_public_shop_keeps_its_copies_and_waits_for_lost_data(self):
