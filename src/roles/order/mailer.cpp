@@ -27,6 +27,22 @@ using boost::asio::awaitable;
 using outside::MailResult;
 using shop::UnsentMail;
 
+/// Whether the entries `first` and `next`, which follow each other, belong to one change of an order.
+bool is_same_change(const shop::Entry& first, const shop::Entry& next) {
+    using namespace shop::entry_type;
+    // The shop serves a waiting order book by book, and each of these entries has its own news.
+    const auto stands_alone = [](const shop::Entry& entry) {
+        constexpr std::array types{order_allocated, order_rescheduled, order_deallocated, embargo_changed};
+        return std::ranges::contains(types, entry.type);
+    };
+    if (next.order != first.order || next.at != first.at || stands_alone(first) || stands_alone(next))
+        return false;
+    if (next.type == invoice_issued) return true;
+    if (next.type == order_paid) return first.type == order_placed || first.type == order_reopened;
+    const bool begins_step = next.step && !next.undone;
+    return first.type != order_paid && !begins_step && next.reason != shop::QueueChange::unavailable;
+}
+
 /// Makes single attempts.
 class MailSender {
 public:
@@ -114,6 +130,19 @@ private:
         co_return std::move(stored.entries.front().entry);
     }
 
+    /// The last entry of the change that `entry` belongs to. Between two of them an order may lack a payment
+    /// or a refund, so a mail would name amounts that were never true.
+    Call<shop::EntryNumber> end_of_change(shop::Entry entry, base::TimePoint deadline) {
+        const auto is_last = [&] { return entry.number == context_.replica.state().cursor().number; };
+        for (;;) {
+            if (is_last()) CO_CHECK(co_await context_.journal.catch_up(deadline)); // a page may end anywhere
+            if (is_last()) co_return entry.number;
+            CO_TRY(next, co_await entry_from(shop::EntryNumber{number(entry.number) + 1}, deadline));
+            if (!is_same_change(entry, next)) co_return entry.number;
+            entry = std::move(next);
+        }
+    }
+
     /// Without a recipient when the order has no e-mail address, or there is nothing to tell. bad_address:
     /// a former address was erased after its notice had failed.
     Call<outside::Mail> write(UnsentMail mail, std::uint64_t& former, base::TimePoint deadline) {
@@ -134,8 +163,10 @@ private:
         if (is_second) entry.at = mail.since;
         ReadOrderAnswer found;
         if (entry.order != shop::OrderNumber{}) {
-            const ReadOrder wanted = ShopLink::with_account(
-                {entry.order, "", is_second ? shop::EntryNumber{} : entry.number, !mail.is_for_staff()});
+            base::result<shop::EntryNumber> until = shop::EntryNumber{};
+            if (!is_second) until = co_await end_of_change(entry, deadline);
+            if (!until) co_return until.error();
+            const ReadOrder wanted = ShopLink::with_account({entry.order, "", *until, !mail.is_for_staff()});
             const base::TimePoint now = context_.node.scheduler.now();
             auto read = co_await orders_.read(wanted, now + (deadline - now) / 2);
             if (!read)
