@@ -103,19 +103,6 @@ awaitable<void> refuse_unmeant_void(Context& context, shop::OrderNumber sale) {
                             "again with `adjust --tax-class`");
 }
 
-/// The money that the clerk returns for a voided sale. The shop itself refunds a gift card.
-std::string money_to_give_back(const shop::OrderView& sale, int decimals) {
-    std::map<std::string, std::int64_t> by_method;
-    for (const auto& payments : {sale.payments, sale.gift_card_payments.value_or({})})
-        for (const shop::Payment& payment : payments)
-            if (payment.method != shop::money_method::gift_card)
-                by_method[payment.method] += payment.amount.value_or(0);
-    std::string text;
-    for (const auto& [method, money] : by_method)
-        text += "give back " + amount(money, decimals) + ", " + printable(method) + "\n";
-    return text;
-}
-
 awaitable<int> undo_last_step(Context& context) {
     const http::ClientRequest request = order_change(context, Action::undo);
     const roles::ShownOrder before = co_await fetch_shown_order(context);
@@ -126,8 +113,10 @@ awaitable<int> undo_last_step(Context& context) {
     print_order(context, response, decimals);
     if (context.json()) co_return 0;
     const auto order = parse<roles::ShownOrder>(response);
-    if (voids && order.is_cancelled())
-        context.out << money_to_give_back(before, order_decimals(order, decimals));
+    // An undo that leaves the sale completed only names what a void would give back.
+    for (const shop::Payment& way : order.is_cancelled() ? order.give_back : std::vector<shop::Payment>())
+        context.out << "give back " << amount(way.amount.value_or(0), order_decimals(order, decimals)) << ", "
+                    << printable(way.method) << "\n";
     const std::vector<Book> no_titles; // the order above has them
     const std::string moved = co_await show_moved_copies(context, order.put_aside, order.taken, no_titles);
     context.out << moved;

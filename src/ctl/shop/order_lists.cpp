@@ -47,21 +47,31 @@ std::string order_filters(const Options& options) {
     return query;
 }
 
-std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decimals, const Style& style) {
+/// A list of debts shows them in place of the totals.
+std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decimals, const Context& context) {
     if (orders.empty()) return "no such orders\n";
+    const bool owed = context.options.has("owed");
+    const bool due = context.options.has("unpaid") || context.options.has("overdue");
+    const auto money_of = [&](const roles::ShownOrder& order) {
+        if (owed) return -order.balance.value_or(0);
+        if (due) return order.due.value_or(0);
+        return order.is_cancelled() ? order.total : order.reduced_total.value_or(order.total);
+    };
     TextTable table({{"ORDER", Align::right},
                      {"PLACED", Align::left},
                      {"STATE", Align::left},
                      {"DELIVERY", Align::left},
-                     {"TOTAL", Align::right},
+                     {owed  ? "OWED"
+                      : due ? "DUE"
+                            : "TOTAL",
+                      Align::right},
                      {"CUSTOMER", Align::left}});
     for (const roles::ShownOrder& order : orders)
         table.add({decimal(order.number), utc_text(order.at), order_state_text(order),
                    order.at_counter ? "counter" : printable(order.delivery),
-                   amount(order.is_cancelled() ? order.total : order.reduced_total.value_or(order.total),
-                          order_decimals(order, decimals)),
+                   amount(money_of(order), order_decimals(order, decimals)),
                    order.person ? printable(order.person->name) : ""});
-    return table.text(style);
+    return table.text(context.style);
 }
 
 /// A page may be short although more follow.
@@ -88,7 +98,7 @@ awaitable<int> list_orders(Context& context) {
         all.next = page.next;
     }
     context.out << (context.json() ? record::to_json(all) + "\n"
-                                   : show_orders(all.orders, decimals, context.style));
+                                   : show_orders(all.orders, decimals, context));
     if (all.next && !context.json())
         context.err << "There may be older ones: --after=" << decimal(*all.next) << " shows them.\n";
     co_return 0;

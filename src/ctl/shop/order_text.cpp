@@ -65,9 +65,10 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
     if (order.tendered) add("tendered", *order.tendered);
     if (order.change) add("change", *order.change);
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));
-    const std::int64_t balance = order.balance.value_or(0);
-    if (balance > 0) add("the customer owes", balance);
-    if (balance < 0) add("the shop owes", -balance);
+    for (const shop::Payment& way : order.refunded_to)
+        if (!way.last4.empty()) add("of that, to gift card " + way.last4, way.amount.value_or(0));
+    if (order.due) add("the customer owes", *order.due);
+    if (const std::int64_t balance = order.balance.value_or(0); balance < 0) add("the shop owes", -balance);
     return table.text(style);
 }
 
@@ -292,7 +293,7 @@ const Command statement_command{
     .summary = "Shows the open invoices of an order's customer.",
     .details =
         "In the shop's language. It has the orders with the same e-mail address, or without one, with the\n"
-        "same name. Needs the admin credential when the shop has one.\n",
+        "same name and postal address, less credits. Needs the admin credential when the shop has one.\n",
     .options = statement_options,
     .arguments_min = 1,
     .run = &show_statement,

@@ -40,6 +40,7 @@ std::vector<Payment> tenders_of(const OrderView& sale) {
 std::vector<Payment> payouts_of_void(const OrderView& sale) {
     std::vector<Payment> ways = tenders_of(sale);
     std::erase_if(ways, [](const Payment& way) { return way.card != CardNumber{} || way.amount == 0; });
+    std::ranges::sort(ways, {}, &Payment::method);
     return ways;
 }
 
