@@ -1,5 +1,7 @@
 #include <bookstore/papers/papers.hpp>
 
+#include <numeric>
+
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -61,6 +63,10 @@ void add_titles(boost::json::value& lines, const shop::OrderView& order) {
                     {{"title", sold.title}, {"variant", sold.variant}, {"isbn", sold.isbn}});
 }
 
+std::int64_t amount_owed(const shop::OrderView& order) {
+    return std::max<std::int64_t>(-shop::balance_of(order), 0);
+}
+
 void add_sums(Values& values, const shop::OrderView& order) {
     std::int64_t copies = 0, charged = 0;
     for (std::size_t i = 0; i < order.lines.size(); ++i) {
@@ -75,28 +81,28 @@ void add_sums(Values& values, const shop::OrderView& order) {
         if (!share.rate.empty() && !order.exempt && share.gross != 0)
             rates.push_back({share.rate, share.gross - share.tax, share.tax, share.gross});
     }
-    const std::int64_t balance = shop::balance_of(order);
     values["tax"] = json_of(rates);
     values["has_tax"] = !rates.empty();
     values["count"] = copies;
     values["charged"] = charged;
     values["reduction"] = charged - order.total;
     values["has_risen"] = charged > order.total;
-    values["on_top"] = !order.added_tax.empty();
+    values["on_top"] = values["plus_tax"] = !order.added_tax.empty();
     const std::vector<shop::SoldLine> sold(order.lines.begin(), order.lines.end());
     values["added"] = order.total - order.shipping.value_or(0) - shop::total_of(sold);
     values["received"] = order.is_checkout() ? order.received() + order.kept_surplus() : 0;
     values["charged_back"] = order.charged_back();
-    const auto on_cards = [&](const auto& money) {
+    values["paid_online"] = !order.payment_id.empty() && order.payments.size() <= 1;
+    const auto on_cards = [&](const std::vector<shop::Payment>& money) {
         boost::json::array all;
-        for (const auto& one : money)
+        for (const shop::Payment& one : money)
             if (!one.last4.empty()) all.push_back(json_of(one));
         return all;
     };
     values["card_payments"] = on_cards(order.payments);
-    values["card_refunds"] = on_cards(order.refunds);
+    values["card_refunds"] = on_cards(shop::refunds_by_way(order));
     values["due"] = shop::amount_due(order);
-    values["owed"] = std::max<std::int64_t>(-balance, 0);
+    values["owed"] = amount_owed(order);
 }
 
 /// The order's JSON, and the sums and comparisons that Mustache cannot make.
@@ -111,7 +117,10 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     add_sums(values, order);
     values["shop"] = shop_values(settings);
     values["delivery_name"] = delivery_name(order.delivery, settings.locale);
-    values["is"] = Values{{order.status, true}, {"collected", collected}, {"waiting", order.waits()}};
+    values["is"] = Values{{order.status, true},
+                          {"collected", collected},
+                          {"waiting", order.waits()},
+                          {"withdrawn", order.is_withdrawn()}};
     values["pays_on_collection"] = collected && order.is_open() && order.due_days == 0;
     values["shows_list_prices"] = order.discount || !order.code.empty();
     if (const shop::Invoice* invoice = order.invoice(); invoice != nullptr && order.due_days > 0)
@@ -128,6 +137,26 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
             json_of(boost::split(lines, order.person->note, [](char c) { return c == '\n'; }));
     }
     return values;
+}
+
+/// A discount may split a book into lines that differ by a cent. Slips and mails show no price of a copy, so
+/// they have one row for each book.
+void merge_lines(Values& values, const shop::OrderView& order, std::string_view today) {
+    boost::json::array& rows = values["lines"].emplace_array();
+    for (const shop::OrderLine& book : shop::lines_by_item(order.lines)) {
+        std::int64_t amount = 0;
+        std::string arrives;
+        for (const shop::OrderLine& line : order.lines) {
+            if (line.item != book.item) continue;
+            amount += line.quantity * line.cost;
+            if (line.waiting > 0) arrives = line.arrives;
+        }
+        rows.emplace_back(json_of(book))
+            .as_object()
+            .insert({{"amount", amount},
+                     {"left", book.left()},
+                     {"arrival", arrival_values(arrives, book.embargo.text(), today)}});
+    }
 }
 
 /// With tax on top, the lines and the shipping are shown without it. Otherwise each price gets its net price.
@@ -163,6 +192,31 @@ void add_net_prices(Values& values, const shop::OrderView& order, const shop::In
     values["shipping"] = shipping;
 }
 
+/// An order in a statement: its invoice, if it has one, and all that leads from there to `open`.
+Values statement_row(const roles::ShownOrder& order, std::int64_t open) {
+    const std::vector<std::int64_t> charges = shop::charges_of(order);
+    Values row{{"order", number(order.number)},
+               {"issued_at", json_of(order.at)},
+               {"own_reference", order.person.value_or(shop::Customer()).reference.text()},
+               {"late", order.overdue},
+               {"total", std::reduce(charges.begin(), charges.end())},
+               {"received", order.received()},
+               {"refunded", order.refunded.value_or(0)},
+               {"open", open}};
+    const shop::Invoice* invoice = order.invoice();
+    if (invoice == nullptr) return row;
+    row["number"] = invoice->number;
+    row["issued_at"] = json_of(invoice->at);
+    row["total"] = invoice->total;
+    if (open > 0) row["due_at"] = json_of(invoice->due_at);
+    boost::json::array& notes = row["notes"].emplace_array();
+    for (const shop::Invoice& note : order.issued())
+        if (note.corrects == invoice->number)
+            notes.push_back(
+                Values{{"number", note.number}, {"total", note.total}, {"raises", note.total > 0}});
+    return row;
+}
+
 /// Whether the customer needs a mail about an entry embargo.changed: the order has another day, or the time
 /// to pay begins. An order that waits gets its mail when it is complete.
 bool is_news(const shop::Entry& entry, const shop::OrderView& order) {
@@ -183,7 +237,8 @@ void add_entry(Values& values, const shop::Entry& entry) {
 
 } // namespace
 
-Values arrival_values(std::string_view arrives, std::string_view today) {
+Values arrival_values(std::string_view arrives, std::string_view embargo, std::string_view today) {
+    if (!embargo.empty() && (!base::parse_day(arrives) || arrives < embargo)) arrives = embargo;
     if (const auto days = shop::days_until_arrival(arrives))
         return days->first == days->second ? Values{{"days", days->first}, {"count", days->first}}
                                            : Values{{"days_min", days->first}, {"days_max", days->second}};
@@ -210,28 +265,23 @@ void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order)
 void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
     Values values = order_values(settings, order);
     values["hold"] = shop::is_on_hold(order) && !order.is_withdrawn(); // a withdrawal has a line of its own
-    boost::json::array& lines = values["lines"].emplace_array();
-    for (const shop::OrderLine& line : shop::lines_by_item(order.lines)) // a slip shows no prices
-        lines.emplace_back(json_of(line)).as_object()["left"] = line.left();
+    merge_lines(values, order, "");
     add(settings, "slip", std::move(values));
 }
 
-void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {
-    Values values = order_values(settings, order);
-    // The receipt shows one sum for each method, including the money for gift cards that were sold.
-    std::vector<shop::Payment> payments = order.payments;
-    std::int64_t cards = 0;
-    for (const shop::Payment& payment : order.gift_card_payments.value_or({})) {
-        cards += payment.amount.value_or(0);
-        if (order.is_cancelled()) continue;
-        const auto same = std::ranges::find(payments, payment.method, &shop::Payment::method);
-        shop::Payment& sum =
-            same != payments.end() ? *same : payments.emplace_back(shop::Payment{0, payment.method});
-        sum.amount = sum.amount.value_or(0) + payment.amount.value_or(0);
+void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& sale) {
+    roles::ShownOrder order = sale;
+    if (order.is_cancelled()) { // a void has taken back the gift cards that were sold, and their money
+        order.gift_cards.reset();
+        order.gift_card_payments.reset();
     }
+    Values values = order_values(settings, order);
+    std::int64_t cards = 0;
+    for (const shop::CardMovement& card : order.gift_cards.value_or({}))
+        cards += card.amount;
     if (cards > 0) values["sale_total"] = order.total + cards;
     boost::json::array& tenders = values["tenders"].emplace_array();
-    for (const shop::Payment& payment : payments)
+    for (const shop::Payment& payment : shop::tenders_of(order))
         tenders.push_back(Values{{"amount", payment.amount.value_or(0)},
                                  {"by", Values{{payment.method, true}}},
                                  {"last4", payment.last4}});
@@ -265,6 +315,7 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
     if (order.exempt) values["tax"].emplace_array();
     values["has_tax"] = !order.exempt && !invoice.tax.empty();
     values["exempt"] = order.exempt;
+    values["plus_tax"] = invoice.adds_tax; // an issued invoice keeps its words
     values["code"] = order.code.text();
     values["shows_list_prices"] = order.discount || !order.code.empty();
     for (std::size_t i = 0; i < invoice.lines.size(); ++i)
@@ -290,20 +341,17 @@ void Printer::add_statement(const Shop& settings, const shop::Billing& recipient
     boost::json::array rows;
     std::int64_t sum = 0, overdue = 0;
     for (const roles::ShownOrder& order : orders) {
-        const shop::Invoice& invoice = *order.invoice();
-        const std::int64_t open = shop::amount_due(order);
-        rows.push_back(Values{{"number", invoice.number},
-                              {"issued_at", json_of(invoice.at)},
-                              {"order", number(order.number)},
-                              {"own_reference", order.person.value_or(shop::Customer()).reference.text()},
-                              {"due_at", json_of(invoice.due_at)},
-                              {"late", order.overdue},
-                              {"total", invoice.total},
-                              {"open", open}});
+        const std::int64_t open = shop::amount_due(order) - amount_owed(order);
+        rows.push_back(statement_row(order, open));
         sum += open;
         overdue += order.overdue ? open : 0;
     }
-    values.insert({{"invoices", std::move(rows)}, {"sum", sum}, {"overdue_sum", overdue}});
+    values.insert({{"has_rows", !rows.empty()},
+                   {"invoices", std::move(rows)},
+                   {"sum", sum},
+                   {"asks", sum > 0},
+                   {"owed", std::max<std::int64_t>(-sum, 0)},
+                   {"overdue_sum", std::max<std::int64_t>(std::min(overdue, sum), 0)}});
     add(settings, "statement", std::move(values));
 }
 
@@ -386,15 +434,19 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     if (entry.type == shop::entry_type::order_paid && (!order.is_unpaid() || order.is_cancelled()))
         return std::nullopt;
     // The page of such a shop calls it a cancellation, whose mail follows.
-    if (entry.type == shop::entry_type::order_withdrawn && order.waits() && !settings.offers_withdrawal())
+    if (entry.type == shop::entry_type::order_withdrawn && order.is_cancelled() &&
+        !settings.offers_withdrawal())
         return std::nullopt;
     if (entry.type == shop::entry_type::embargo_changed && !is_news(entry, order)) return std::nullopt;
     Values values = order_values(settings, order);
     add_entry(values, entry);
-    if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
-    const std::string today = base::local_day(entry.at, settings.time_zone);
-    for (std::size_t i = 0; i < order.lines.size(); ++i)
-        values["lines"].as_array()[i].as_object()["arrival"] = arrival_values(order.lines[i].arrives, today);
+    merge_lines(values, order, base::local_day(entry.at, settings.time_zone));
+    for (boost::json::value& row : values["lines"].as_array()) {
+        std::int64_t copies = 0;
+        for (const shop::ReturnedLine& back : entry.returned)
+            copies += row.at("item") == static_cast<std::uint64_t>(back.item) ? back.quantity : 0;
+        row.as_object()["taken_back"] = copies;
+    }
     values["unavailable"] = entry.queue && entry.reason == shop::QueueChange::unavailable;
     values["has_returned"] = !entry.returned.empty();
     // The staff's own reason is not meant for the customer.
@@ -439,6 +491,7 @@ outside::Letter letter_about_payment(const Shop& settings, const shop::Entry& en
 outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
                                 const std::optional<shop::OrderView>& order) {
     Values values = order ? order_values(settings, roles::ShownOrder::of(*order, std::nullopt)) : Values();
+    if (order) merge_lines(values, *order, "");
     add_entry(values, entry);
     values["order"] = number(entry.order);
     values["amount"] = entry.total.value_or(entry.refund);

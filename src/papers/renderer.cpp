@@ -113,7 +113,8 @@ public:
         if (bar == std::string_view::npos) return raw;
         const std::string format(name.substr(bar + 1));
         if (format == "date" && raw.size() == 10)
-            return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC"); // a day
+            return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC");             // a day
+        if (format == "date" && raw.size() < 10) return raw.size() == 7 ? month(raw) : raw; // or a year
         if (format == "date") return date(raw, icu::DateFormat::kNone, time_zone);
         if (format == "time") return date(raw, icu::DateFormat::kShort, time_zone);
         if (format == "percent" && raw == shop::exempt_rate) return text("papers.exempt_rate", scopes);
@@ -171,7 +172,20 @@ private:
         return utf8(format->format(static_cast<UDate>(local), out));
     }
 
+    /// "March 2026" for "2026-03".
+    std::string month(const std::string& iso) {
+        const auto time =
+            record::parse_json<base::WallTime>(record::to_json(iso + "-01T00:00:00.000Z")).value;
+        UErrorCode error = U_ZERO_ERROR;
+        if (!months_) months_.reset(icu::DateFormat::createInstanceForSkeleton("yMMMM", locale_, error));
+        if (!months_ || !time) return iso;
+        months_->setTimeZone(*icu::TimeZone::getGMT());
+        icu::UnicodeString out;
+        return utf8(months_->format(static_cast<UDate>(static_cast<std::int64_t>(*time)), out));
+    }
+
     icu::Locale locale_;
+    std::unique_ptr<icu::DateFormat> months_;
     std::vector<std::pair<const Texts*, std::unique_ptr<icu::PluralRules>>>
         languages_; ///< the locale's, and English
     std::map<std::string, Numbers> numbers_;

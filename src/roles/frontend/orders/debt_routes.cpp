@@ -15,31 +15,42 @@ namespace {
 
 constexpr std::size_t statement_invoices_max = 500;
 
-/// The customer's unpaid orders with an invoice. They match by e-mail address, or by name if both lack one.
-Checking<std::vector<ShownOrder>> open_invoices(const RouteContext& context, const shop::Customer& customer,
-                                                const std::string& currency, base::TimePoint deadline) {
-    ListOrders wanted{.payment = std::string(shop::payment_status::unpaid),
-                      .email = customer.email,
-                      .limit = base::limits::page_orders_max,
-                      .with_mails = true};
+/// Matches a customer who has no e-mail address. Two people may share a name, so their addresses must agree.
+bool is_same_customer(const shop::Customer& one, const shop::Customer& other) {
+    const auto address_of = [](const shop::Customer& person) {
+        return person.address ? person.address : person.as_billing().address;
+    };
+    return one.email == other.email && one.name == other.name && address_of(one) == address_of(other);
+}
+
+/// The customer's unpaid orders with an invoice, and then those for which the shop owes money.
+Checking<std::vector<ShownOrder>> open_orders(const RouteContext& context, shop::Customer customer,
+                                              std::string currency, base::TimePoint deadline) {
     std::vector<ShownOrder> open;
-    for (bool more = true; more;) {
-        CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, deadline));
-        for (ShownOrder& order : page.orders) {
-            const shop::Customer person = order.person.value_or(shop::Customer());
-            const bool is_own =
-                !customer.email.empty() || (person.email.empty() && person.name == customer.name);
-            order.overdue = is_overdue(order, context.node.scheduler.wall_now());
-            if (is_own && order.invoice() != nullptr && shop::amount_due(order) > 0 &&
-                order.currency == currency)
-                open.push_back(std::move(order));
+    for (const bool credits : {false, true}) {
+        ListOrders wanted{
+            .email = customer.email, .limit = base::limits::page_orders_max, .with_mails = true};
+        wanted.flagged = credits; // every debt of the shop has a flag
+        if (!credits) wanted.payment = shop::payment_status::unpaid;
+        for (bool more = true; more;) {
+            CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, deadline));
+            for (ShownOrder& order : page.orders) {
+                order.overdue = is_overdue(order, context.node.scheduler.wall_now());
+                const bool is_open = credits ? shop::balance_of(order) < 0 && !order.is_test()
+                                             : order.invoice() != nullptr && shop::amount_due(order) > 0;
+                if (is_open && order.currency == currency &&
+                    (!customer.email.empty() ||
+                     is_same_customer(order.person.value_or(shop::Customer()), customer)))
+                    open.push_back(std::move(order));
+            }
+            if (open.size() > statement_invoices_max)
+                co_return http::problem(422,
+                                        "A statement has at most " + std::to_string(statement_invoices_max) +
+                                            " open invoices.",
+                                        "report-too-large");
+            wanted.after = page.next.value_or(wanted.after);
+            more = page.next.has_value();
         }
-        if (open.size() > statement_invoices_max)
-            co_return http::problem(
-                422, "A statement has at most " + std::to_string(statement_invoices_max) + " open invoices.",
-                "report-too-large");
-        wanted.after = page.next.value_or(wanted.after);
-        more = page.next.has_value();
     }
     co_return open;
 }
@@ -56,7 +67,7 @@ Handling print_statement(const RouteContext& context, http::Request& request, Or
     papers::Shop settings = papers::Shop::of(context.config, view->settings);
     const shop::OrderView order = found.order.value_or(shop::OrderView());
     if (!order.currency.empty()) settings.currency = order.currency;
-    CO_TRY(open, co_await open_invoices(context, customer, settings.currency, request.deadline));
+    CO_TRY(open, co_await open_orders(context, customer, settings.currency, request.deadline));
     std::optional<shop::Billing> recipient;
     if (const shop::Invoice* invoice = order.invoice(); invoice != nullptr && !invoice->outdated) {
         CO_TRY(named, co_await context.link.ask(method::read_billing, invoice->billing, request.deadline));

@@ -122,13 +122,8 @@ struct PageViewBuilder {
 
     /// Null unless a buyer of one copy has to wait for it.
     boost::json::value arrival(const shop::Book& book) const {
-        if (!embargo(book).empty() && book.stock + orderable(book) > 0) {
-            const bool comes_later =
-                book.stock == 0 && base::parse_day(book.arrives) && book.arrives > book.published;
-            return papers::arrival_values(comes_later ? book.arrives : book.published, today);
-        }
-        if (book.stock > 0 || orderable(book) == 0) return nullptr;
-        return papers::arrival_values(book.arrives, today);
+        if (book.stock > 0 ? embargo(book).empty() : orderable(book) == 0) return nullptr;
+        return papers::arrival_values(book.stock > 0 ? "" : book.arrives, embargo(book), today);
     }
 
     /// A value of schema.org's ItemAvailability.
