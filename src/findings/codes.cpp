@@ -49,6 +49,7 @@ constexpr Kind kinds[] = {
     {"clock-differs", minutes(5)},
     {"clocks-disagree", minutes(8)},
     {"deadlines-pause"},
+    {"cards-held"},
     {"disk-low"},
     {"disk-full"},
     {"disk-slow", minutes(3)},

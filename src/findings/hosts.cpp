@@ -40,6 +40,10 @@ void check_trusted_time(const Facts& facts, Check& check) {
                 whole(std::ceil(pause / hour)) + " h; unpaid orders due: " + whole(orders) +
                 ", customers due: " + whole(customers),
             "check the date, and mark paid orders as paid; the back office lists the due ones");
+    if (highest(facts, "bookstored_gift_cards_held") > 0)
+        check.warning("cards-held", "shop",
+                      "gift cards are held after a restore or a recovery, so they do not pay in the web shop",
+                      "correct their balances from your papers, and run bookstorectl gift-cards release");
 }
 
 /// These events are over in a moment, so their findings stay for an hour.

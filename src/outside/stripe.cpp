@@ -64,6 +64,7 @@ std::int64_t minimum_charge(std::string_view currency) {
                                                                                           {"HKD", 400},
                                                                                           {"HUF", 17'500},
                                                                                           {"JPY", 5'000},
+                                                                                          {"KRW", 5'000},
                                                                                           {"MXN", 1'000},
                                                                                           {"MYR", 200},
                                                                                           {"NOK", 300},

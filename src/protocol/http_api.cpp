@@ -59,6 +59,10 @@ http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
     }
     if (answer->result == PurchaseAnswer::Result::unknown_item)
         return refusal_response(shop::UnknownItem{shop::ItemId{answer->item}}.refusal());
+    if (answer->result == PurchaseAnswer::Result::needs_day)
+        return http::problem(
+            409, "A book may be under an embargo. Only a frontend can sell it; nothing was bought.",
+            "needs-confirmation");
     return refusal_response(shop::KeyReused{}.refusal());
 }
 

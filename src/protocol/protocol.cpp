@@ -18,6 +18,46 @@ void append_text(std::string& key, char name, const std::optional<std::string>& 
     key += *text;
 }
 
+PurchaseAnswer answer_of(PurchaseAnswer::Result result) {
+    PurchaseAnswer answer;
+    answer.result = result;
+    return answer;
+}
+
+/// The answer when the catalog did not sell now.
+struct NotSold {
+    using Answer = base::result<PurchaseAnswer>;
+
+    Answer operator()(const shop::OutOfStock& refusal) const {
+        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::out_of_stock);
+        answer.shortages = refusal.items;
+        return answer;
+    }
+    Answer operator()(const shop::UnknownItem& unknown) const {
+        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::unknown_item);
+        answer.item = shop::number(unknown.item);
+        return answer;
+    }
+    Answer operator()(const shop::TotalChanged& changed) const {
+        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::total_changed);
+        answer.order.lines = changed.lines;
+        answer.order.total = changed.total.value_or(shop::total_of(changed.lines));
+        return answer;
+    }
+    Answer operator()(const shop::AlreadySold& before) const {
+        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::repeated);
+        answer.order.number = before.number;
+        return answer;
+    }
+    Answer operator()(const shop::KeyReused&) const { return answer_of(PurchaseAnswer::Result::key_reused); }
+    Answer operator()(const shop::NeedsConfirmation&) const {
+        return answer_of(PurchaseAnswer::Result::needs_day);
+    }
+    Answer operator()(const shop::NotReady&) const { return base::Errc::not_ready; }
+    Answer operator()(const shop::MemoryFull&) const { return base::Errc::overloaded; }
+    Answer operator()(const auto&) const { return base::Errc::protocol_error; }
+};
+
 } // namespace
 
 std::uint64_t Query::feature_level() const {
@@ -91,6 +131,21 @@ std::vector<Tag> Query::tags() const {
     }
     // Ranks and corrections depend on the books of other topics, too.
     return {topic && sort == Sort::id && is_cacheable() ? topic_tag(*topic) : new_books_tag()};
+}
+
+shop::CatalogCommand purchase_command(const Purchase& purchase, base::WallTime at, shop::ShopDay day) {
+    shop::Sell sell{purchase.key, purchase.lines, at, day};
+    if (purchase.expected_total) return shop::SellAtTotal{std::move(sell), *purchase.expected_total};
+    return sell;
+}
+
+base::result<PurchaseAnswer> purchase_answer(Purchase& purchase, shop::CatalogOutcome& outcome) {
+    auto* sold = std::get_if<shop::Sold>(&outcome);
+    if (sold == nullptr) return std::visit(NotSold{}, outcome);
+    PurchaseAnswer answer;
+    answer.order =
+        shop::Order::of(sold->number, std::move(purchase.key), sold->at, std::move(sold->lines), sold->total);
+    return answer;
 }
 
 base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const PurchaseAnswer& repeated,

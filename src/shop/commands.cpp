@@ -50,7 +50,8 @@ record::Problem SellAtCounter::problem() const {
                               [](const Tender& one) { return !one.amount && one.gift_card.empty(); }) > 1)
         return "only one payment may lack its amount";
     for (const CardSale& card : gift_cards)
-        if (card.code.empty() || std::ranges::count(gift_cards, card.code, &CardSale::code) > 1)
+        if (card.code.empty() || std::ranges::count(gift_cards, card.code.hash,
+                                                    [](const CardSale& one) { return one.code.hash; }) > 1)
             return "each of gift_cards must have a code of its own";
     return std::nullopt;
 }
@@ -63,6 +64,7 @@ std::int64_t SellAtCounter::price_of_cards() const {
 }
 
 record::Problem ChangeGiftCard::problem() const {
+    if (releases_all) return std::nullopt;
     if (card == CardNumber{})
         return code.empty() || amount <= 0 ? "a new card needs a code and an amount above 0"
                                            : record::Problem();

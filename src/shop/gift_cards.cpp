@@ -23,12 +23,12 @@ std::string plain_code(std::string_view text) {
 
 } // namespace
 
-CardCode CardCode::of(std::string_view text) {
+CardCode CardCode::of(std::string_view text, std::optional<bool> is_new) {
     constexpr std::size_t hash_digits = 32;
     const std::string code = plain_code(text);
     if (code.empty()) return {};
     return {base::sha256_hex("bookstored gift card " + code).substr(0, hash_digits),
-            code.substr(code.size() - 4)};
+            code.substr(code.size() - 4), is_new};
 }
 
 record::Problem problem_with_code(std::string_view text) {

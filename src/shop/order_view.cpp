@@ -701,6 +701,16 @@ Refusal Refused::refusal() const {
         return {404, "unknown-card", "There is no such gift card."};
     case Reason::card_exists:
         return {409, "card-exists", "A gift card has this code already; nothing was changed."};
+    case Reason::card_code:
+        return {409, "card-code",
+                "This code was replaced, or is that of a book or of goods, so it cannot become a gift "
+                "card's. Nothing was changed."};
+    case Reason::card_held:
+        return {409, "card-held",
+                "The shop has to check this gift card before it can pay again. Please ask the shop."};
+    case Reason::refused_before:
+        return {409, "refused-before",
+                "The checkout with this Idempotency-Key was refused. To try again, use a new key."};
     case Reason::card_for_card:
         return {400, "card-for-card",
                 "A gift card can pay for goods, but not for another card; nothing was sold."};

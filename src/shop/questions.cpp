@@ -18,6 +18,11 @@ constexpr auto question_texts = std::to_array<QuestionText>({
     {"test-order", "The order was paid in Stripe's test mode, so no money has come"},
     {"open-order", "The order is open or has a balance, and would no longer name its customer"},
     {"repeated-delivery", "A delivery with the same books and quantities is booked already"},
+    {"large-amount", "The amount is unusually large, and may be mistyped"},
+    {"incomplete-invoice",
+     "The invoice would lack the seller, the tax number, or the recipient's name and address"},
+    {"restored-card",
+     "The gift card is held since a restore, which may have brought back money that was spent"},
 });
 
 } // namespace

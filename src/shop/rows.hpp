@@ -60,7 +60,8 @@ struct ShopRow {
     bool invoices_by_year = false;
     EntryNumber packed_from{};
     ItemId conditions_from{};
-    bool level_12 = false, knows_awaited = false, level_13 = false, level_14 = false;
+    bool level_12 = false, knows_awaited = false, level_13 = false, level_14 = false, level_15 = false;
+    EntryNumber cards_held{}; ///< the entry gift_cards.held; 0: no card is held
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -90,11 +91,13 @@ struct ShopRow {
             field("packed_from", &S::packed_from, counter),
             field("conditions_from", &S::conditions_from, item_rules),
             field("release_0_4", &S::level_12, flag), field("knows_awaited", &S::knows_awaited, flag),
-            field("level_13", &S::level_13, flag), field("level_14", &S::level_14, flag));
+            field("level_13", &S::level_13, flag), field("level_14", &S::level_14, flag),
+            field("level_15", &S::level_15, flag), field("cards_held", &S::cards_held, counter));
     }
 
     std::uint64_t memory_max() const { return memory == 0 ? 1u << 30 : memory; }
     std::uint64_t rules_level() const {
+        if (level_15) return 15;
         if (level_14) return 14;
         if (level_13) return 13;
         return level_12 ? 12 : packed_from != EntryNumber{} ? 11 : 10;
@@ -122,7 +125,8 @@ inline Book with_numbers_of(Book book, const Book& numbers) {
 //     refused    "<item> x <quantity>", then ", <stock> left" for an item with insufficient stock, or
 //                ", unknown" for an item that does not exist; or in each line " @ <cost>" when the total had
 //                changed, and from level 13 on " of <total>" at the end of the first line
-// A change has one line, "request <hash>: ", then
+// A change, or any other refusal of a checkout or a purchase, has one line,
+// "request <hash>: ", then
 //     made       "<item> x <stock> @ <cost>, version <change number>", then perhaps ", reserved <copies>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
 //     any other  "bytes <its encoding in hexadecimal>"

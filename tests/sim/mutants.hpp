@@ -82,6 +82,7 @@ inline constexpr std::array mutants{
     Mutant{"asks-without-stock", "shop", "the leader agrees to a checkout of books that are sold out"},
     Mutant{"swaps-batched-answers", "shop", "two checkouts in one call get each other's answers"},
     Mutant{"forgets-ordered-checkout", "shop", "a repeated checkout that has become an order is refused"},
+    Mutant{"forgets-refused-checkout", "shop", "a late attempt orders although its checkout was refused"},
     Mutant{"drops-taken-mails", "shop", "the cursor passes a page whose mails are not all in the outbox"},
     Mutant{"reprices-reservation", "shop", "a reservation is bought at the prices of that moment"},
     Mutant{"releases-on-timer", "shop", "a timer alone releases copies that can still be paid"},

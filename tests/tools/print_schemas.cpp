@@ -203,6 +203,7 @@ void add_tills_and_cards(Places& places) {
     places.request<json::NewClosing>("/v1/tills/{name}/closings post");
     places.response<roles::ClosingPage>("/v1/tills/{name}/closings get");
     places.request<json::GivenCode>("/v1/gift-card-lookups post");
+    places.request<json::NoMembers>("/v1/gift-card-releases post");
     places.response<roles::CardPage>("/v1/gift-cards get");
     places.request<json::NewCard>("/v1/gift-cards post");
     places.response<shop::CardMovement>("/v1/gift-cards post", "201");

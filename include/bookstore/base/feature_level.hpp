@@ -32,11 +32,13 @@ namespace bookstore::base {
 ///      settled withdrawals, corrected tax classes, counts with a version, and orders to suppliers
 ///  14 (release 0.6.0): the shop's questions, embargoes of orders, adjustments with a refund, purchase
 ///      prices, returns to suppliers, tills, gift cards, discount codes, and the terms of schools
+///  15 (release 0.7.0): held cards, the intent beside a card's code, remembered refusals of checkouts,
+///      embargoes of plain purchases, further questions, and the postings of a till's first closing
 /// Levels from 11 on also change rules for older commands. Those rules begin with shop::SwitchRules.
-inline constexpr std::uint64_t feature_level = 14;
+inline constexpr std::uint64_t feature_level = 15;
 
 /// The lowest level at which a group serves: that of the previous release. Data of lower levels still opens,
 /// and its group rises to the floor as soon as a majority supports it.
-inline constexpr std::uint64_t feature_floor = 13;
+inline constexpr std::uint64_t feature_floor = 14;
 
 } // namespace bookstore::base

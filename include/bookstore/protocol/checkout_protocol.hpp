@@ -48,12 +48,13 @@ struct QuoteRequest {
     std::vector<shop::AgreedCost> costs = {};
     record::Boxed<shop::AskedTerms> terms = {};
     shop::ShopDay day{};
+    std::uint32_t rest_min = 0; ///< see shop::NewCheckout
     static constexpr auto fields() {
         return list(&QuoteRequest::lines, &QuoteRequest::tariff,
                     field(&QuoteRequest::settings, {.since = 10}),
                     field(&QuoteRequest::waits, record::optional_since(11)),
                     field(&QuoteRequest::costs, {.since = 14}), field(&QuoteRequest::terms, {.since = 14}),
-                    field(&QuoteRequest::day, {.since = 14}));
+                    field(&QuoteRequest::day, {.since = 14}), field(&QuoteRequest::rest_min, {.since = 15}));
     }
 };
 

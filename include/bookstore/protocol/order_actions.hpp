@@ -19,7 +19,9 @@ struct NoMembers {
 };
 
 /// Checks that a valid `code` comes with the method gift_card, and with no other. Both may be empty.
-inline record::Problem problem_with_way(const std::string& method, const std::string& code) {
+inline record::Problem problem_with_way(const std::string& method, const std::string& code,
+                                        std::optional<bool> is_new = {}) {
+    if (is_new && code.empty()) return "new needs a code";
     if (method.empty() && code.empty()) return std::nullopt;
     const record::Problem found = shop::problem_with_tender(method, !code.empty());
     return found || code.empty() ? found : shop::problem_with_code(code);
@@ -53,24 +55,27 @@ struct Payment {
 struct NewReturn : shop::Return {
     std::string method = {}; ///< by which the staff has paid the refund
     std::string code = {};
+    std::optional<bool> is_new = {};
     static constexpr auto fields() {
         return record::slice<0, 2>(shop::Return::fields()) +
                list(field("refund", &NewReturn::refund, {.min = 0, .optional = true, .or_word = "later"}),
                     field("method", &NewReturn::method, {.optional = true}),
-                    field("code", &NewReturn::code, {.optional = true}));
+                    field("code", &NewReturn::code, {.optional = true}),
+                    field("new", &NewReturn::is_new, {.optional = true}));
     }
     void tidy() { later = refund == record::word_number; }
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     record::Problem problem() const {
         if (auto found = shop::Return::problem()) return found;
         if (later && !method.empty()) return "a refund that is sent later takes no method";
-        return problem_with_way(method, code);
+        return problem_with_way(method, code, is_new);
     }
+    std::string credited_code() const { return code; }
     void fill(shop::ChangeOrder& command) const {
         const bool is_owed = refund == record::word_number;
         command.returned = {lines, restock, is_owed ? 0 : refund, is_owed};
         if (!method.empty()) command.payment = shop::Payment{{}, method};
-        command.gift_card = shop::CardCode::of(code);
+        command.gift_card = shop::CardCode::of(code, is_new);
     }
 };
 
@@ -86,11 +91,13 @@ struct NewInvoice {
 struct RefundOfAdjustment {
     std::string method = {}; ///< how the staff paid the refund; empty: use the order's payment methods
     std::string code = {};
+    std::optional<bool> is_new = {};
     static constexpr auto fields() {
         return list(field("method", &RefundOfAdjustment::method, {.optional = true}),
-                    field("code", &RefundOfAdjustment::code, {.optional = true}));
+                    field("code", &RefundOfAdjustment::code, {.optional = true}),
+                    field("new", &RefundOfAdjustment::is_new, {.optional = true}));
     }
-    record::Problem problem() const { return problem_with_way(method, code); }
+    record::Problem problem() const { return problem_with_way(method, code, is_new); }
 };
 
 struct NewAdjustment : shop::Adjustment {
@@ -109,11 +116,12 @@ struct NewAdjustment : shop::Adjustment {
                                : "write_off forgives the whole balance, and takes no amount";
         return amount < 0 ? record::Problem() : "amount must be given, and below 0";
     }
+    std::string credited_code() const { return refund ? refund->code : ""; }
     void fill(shop::ChangeOrder& command) const {
         command.adjustment = static_cast<const Adjustment&>(*this);
         command.refunds = refund.has_value();
         if (refund && !refund->method.empty()) command.payment = shop::Payment{{}, refund->method};
-        if (refund) command.gift_card = shop::CardCode::of(refund->code);
+        if (refund) command.gift_card = shop::CardCode::of(refund->code, refund->is_new);
     }
 };
 
@@ -137,14 +145,17 @@ struct NewTaxClass {
     }
 };
 
-/// Refuses a book's barcode (13 digits, perhaps 2 or 5 more) that was scanned as a tracking number. Some
-/// carriers' numbers have 10 digits, so an ISBN of that length counts only with hyphens.
+/// Whether `text` is an ISBN's 13 digits, perhaps with 2 or 5 more. Some parcels and gift cards have numbers
+/// of 10 digits, so an ISBN of that length counts only with hyphens.
+inline bool is_book_barcode(std::string_view text) {
+    const bool has_digits_only = text.find_first_not_of("0123456789") == std::string_view::npos;
+    if (has_digits_only && (text.size() == 15 || text.size() == 18)) text = text.substr(0, 13);
+    return (text.size() >= 13 || text.contains('-')) && shop::parse_isbn(text);
+}
+
 inline record::Problem problem_with_tracking(std::string_view tracking) {
-    const bool has_digits_only = tracking.find_first_not_of("0123456789") == std::string_view::npos;
-    if (has_digits_only && (tracking.size() == 15 || tracking.size() == 18))
-        tracking = tracking.substr(0, 13);
-    const bool is_barcode = (tracking.size() >= 13 || tracking.contains('-')) && shop::parse_isbn(tracking);
-    return is_barcode ? "tracking is a book's ISBN; scan the parcel's label" : record::Problem();
+    return is_book_barcode(tracking) ? "tracking is a book's ISBN; scan the parcel's label"
+                                     : record::Problem();
 }
 
 /// The path has its id.
@@ -157,13 +168,7 @@ struct Tracking {
     void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
-struct Readiness : NoMembers {
-    static constexpr bool is_asked = true; ///< the route takes ?confirm=
-};
-
 struct Shipment {
-    static constexpr bool is_asked = true;
-
     std::string tracking;
     static constexpr auto fields() {
         return list(field("tracking", &Shipment::tracking, {.max = 200, .optional = true}));
@@ -218,7 +223,7 @@ void for_each_order_route(const auto& visit) {
     visit(OrderRoute<json::Tracking>{correct_tracking, patch, "shipment", "correct_tracking"});
     visit(OrderRoute<json::Cancellation>{cancel, post, "cancellation", "cancel"});
     visit(OrderRoute<json::NewReturn>{take_back, post, "returns", "return refund", 201});
-    visit(OrderRoute<json::Readiness>{ready, post, "ready", "ready"});
+    visit(OrderRoute<json::NoMembers>{ready, post, "ready", "ready"});
     visit(OrderRoute<json::NoMembers>{withdraw, post, "withdrawal", "", 201, http::Access::open});
     visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice replace_invoice", 201});
     visit(OrderRoute<json::NewAdjustment>{adjust, post, "adjustments", "adjust write_off", 201});

@@ -190,8 +190,10 @@ struct PurchaseAnswer {
         /// batch.
         repeated,
         total_changed,
+        /// A book may be under an embargo. The caller sends purchase_command() with the day.
+        needs_day,
     };
-    friend constexpr auto levels_of(Result) { return std::array{1u, 1u, 1u, 1u, 1u, 5u}; }
+    friend constexpr auto levels_of(Result) { return std::array{1u, 1u, 1u, 1u, 1u, 5u, 15u}; }
     Result result = Result::bought;
     shop::Order order;                     ///< bought; repeated: the number; total_changed: lines and total
     std::vector<shop::Shortage> shortages; ///< out_of_stock
@@ -202,6 +204,11 @@ struct PurchaseAnswer {
                     &PurchaseAnswer::item, &PurchaseAnswer::times);
     }
 };
+
+/// `day`: see shop::Sell.
+shop::CatalogCommand purchase_command(const Purchase& purchase, base::WallTime at, shop::ShopDay day = {});
+/// Takes the lines out of `outcome`, and the key out of `purchase` if it has bought.
+base::result<PurchaseAnswer> purchase_answer(Purchase& purchase, shop::CatalogOutcome& outcome);
 
 /// A batch. Each purchase has its own outcome.
 struct Purchases {

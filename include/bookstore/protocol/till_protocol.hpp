@@ -157,7 +157,7 @@ struct FindCards {
 
 /// GET /v1/gift-cards.
 struct CardPage {
-    std::vector<shop::GiftCard> gift_cards;
+    std::vector<shop::CardStatus> gift_cards;
     std::int64_t outstanding = 0; ///< the sum of the balances of all cards
     std::optional<shop::CardNumber> next = {};
     static constexpr auto fields() {
@@ -225,9 +225,11 @@ struct GivenCode {
 /// An element of `gift_cards` in POST /v1/sales.
 struct SoldCard : GivenCode {
     std::int64_t amount = 0;
+    std::optional<bool> is_new = {};
     static constexpr auto fields() {
         return GivenCode::fields() +
-               list(field("amount", &SoldCard::amount, {.min = 1, .max = shop::amount_max}));
+               list(field("amount", &SoldCard::amount, {.min = 1, .max = shop::amount_max}),
+                    field("new", &SoldCard::is_new, may_be_absent));
     }
 };
 

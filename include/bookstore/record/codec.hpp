@@ -226,7 +226,9 @@ public:
             if (const std::string_view text = in_.string(); !text.empty() || !v.empty()) v = text;
             need_value(v, rules);
         } else if constexpr (std::is_signed_v<Integer<T>>) {
-            v = T{in_.zigzag()};
+            const std::int64_t wide = in_.zigzag();
+            require(std::in_range<Integer<T>>(wide));
+            v = static_cast<T>(wide);
         } else {
             const std::uint64_t number = rules.fixed ? in_.u64() : in_.varint();
             require(number <= std::numeric_limits<Integer<T>>::max());

@@ -244,9 +244,11 @@ public:
     /// Quoted with its `facts`, or the refusal that the sale would get. Its payments count only if it has
     /// any.
     CatalogOutcome quote(const SellAtCounter& sale) const;
-    const GiftCard* find_card(const CardCode& code) const;
+    std::optional<CardStatus> find_card(const CardCode& code) const;
+    /// Whether a restore has held the cards, and no owner has released them all.
+    bool holds_cards() const;
     /// At most `limit` gift cards above `after`, by number; all, or those whose code ends in `last4`.
-    std::vector<GiftCard> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;
+    std::vector<CardStatus> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;
     std::int64_t outstanding() const; ///< the sum of all gift cards' balances; reads every card
     NoteTime time_note() const;       ///< the last one that was applied, or the default value
 

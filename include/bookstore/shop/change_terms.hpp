@@ -10,7 +10,10 @@ namespace bookstore::shop {
 
 /// The day in the shop's time zone, as the days since 1970. Commands carry it, because the catalog knows no
 /// time zone. 0: the proposer has not given it.
-enum class ShopDay : std::int64_t {};
+enum class ShopDay : std::int32_t {};
+
+/// The day of a plain purchase whose question `embargo` the staff has confirmed.
+inline constexpr ShopDay after_every_embargo{INT32_MAX};
 
 /// The day of `time` in `time_zone`.
 ShopDay shop_day_at(base::WallTime time, const std::string& time_zone);

@@ -40,12 +40,15 @@ struct NewCheckout {
     Quota quota = {};
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
-    std::uint32_t rest_min = 0;         ///< the least that a gift card may leave to pay, unless it pays all
+    /// The frontend refuses the request. The catalog only remembers that, unless the key has its checkout.
+    bool refused = false;
+    std::uint32_t rest_min = 0; ///< the least that a gift card or a discount may leave to pay, apart from 0
     ShopDay day{};
+    Questions confirmed{};
     PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version
     std::vector<AgreedCost> costs = {};
     Waits waits = {};
-    Boxed<CardCode> gift_card = {};
+    Boxed<OfferedCard> gift_card = {};
     Boxed<AskedTerms> terms = {}; ///< if these are tax-exempt, `tariff` has no rates
     static constexpr auto fields() {
         using C = NewCheckout;
@@ -61,13 +64,15 @@ struct NewCheckout {
             field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
             field(&C::waits, optional_since(11)), field(&C::day, {.since = 14, .read_only = true}),
             field(&C::gift_card, optional_since(14)), field(&C::rest_min, {.since = 14, .read_only = true}),
-            field("terms", &C::terms, optional_since(14)));
+            field("terms", &C::terms, optional_since(14)),
+            field(&C::refused, {.since = 15, .read_only = true}),
+            field(&C::confirmed, {.since = 15, .read_only = true}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
 
 /// Holds all lines, or none. A checkout with the method `later` becomes an order at once. Outcome: Reserved,
-/// or AlreadySold for a repetition whose reservation is forgotten.
+/// or AlreadySold for a repetition whose reservation is forgotten. A refusal is remembered under `key`.
 struct Reserve {
     static constexpr std::uint64_t feature_level = 8;
 
@@ -111,10 +116,12 @@ struct ChangeReservation {
     std::vector<ItemId> items = {}; ///< of its lines, unless the action is open_session
     std::string session = {}, payment_url = {};
     Author author = {};
+    ShopDay day{}; ///< of `buy`; see Sell::day
     static constexpr auto fields() {
         using C = ChangeReservation;
         return list(&C::action, &C::id, &C::items, field("session", &C::session, stripe_id_rules),
-                    field("payment_url", &C::payment_url, {.max = 4'096}), &C::author);
+                    field("payment_url", &C::payment_url, {.max = 4'096}), &C::author,
+                    field(&C::day, {.since = 15}));
     }
     bool operator==(const ChangeReservation&) const = default;
 

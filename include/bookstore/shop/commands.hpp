@@ -65,7 +65,13 @@ struct Sell {
     std::string key;
     std::vector<Line> lines;
     base::WallTime at{};
-    static constexpr auto fields() { return list(&Sell::key, field(&Sell::lines, lines_rules), &Sell::at); }
+    /// Only for books that may be under an embargo. Without it, their outcome is NeedsConfirmation, which is
+    /// not remembered, and the frontend repeats the command with the day.
+    ShopDay day{};
+    static constexpr auto fields() {
+        return list(&Sell::key, field(&Sell::lines, lines_rules), &Sell::at,
+                    field(&Sell::day, {.since = 15}));
+    }
 
     bool operator==(const Sell&) const = default;
 };
@@ -446,14 +452,15 @@ struct SwitchRules {
     /// A page of the open orders. With `level_12`, the outcome is Outdated until the last page has come.
     std::vector<AwaitedCopies> awaited = {};
     bool is_last_page = false;
-    bool level_13 = false, level_14 = false;
+    bool level_13 = false, level_14 = false, level_15 = false;
     static constexpr auto fields() {
         return list(field("plain_tariff", &SwitchRules::plain_tariff),
                     field(&SwitchRules::level_12, optional_since(12)),
                     field(&SwitchRules::awaited, optional_since(12)),
                     field(&SwitchRules::is_last_page, optional_since(12)),
                     field(&SwitchRules::level_13, optional_since(13)),
-                    field(&SwitchRules::level_14, optional_since(14)));
+                    field(&SwitchRules::level_14, optional_since(14)),
+                    field(&SwitchRules::level_15, optional_since(15)));
     }
 
     bool operator==(const SwitchRules&) const = default;

@@ -124,11 +124,13 @@ struct ChangeGiftCard {
     std::string reason = {};
     bool opening = false; ///< the new card comes from a former system
     ChangeTerms terms = {};
+    bool releases_all = false; ///< instead, ends the hold on all cards
     static constexpr auto fields() {
         using C = ChangeGiftCard;
         return list(&C::card, &C::code, field("amount", &C::amount, delta_rules),
                     field("method", &C::method, money_method::rules),
-                    field("reason", &C::reason, {.max = 200}), &C::opening, &C::terms);
+                    field("reason", &C::reason, {.max = 200}), &C::opening, &C::terms,
+                    field(&C::releases_all, {.since = 15}));
     }
     bool operator==(const ChangeGiftCard&) const = default;
     record::Problem problem() const;

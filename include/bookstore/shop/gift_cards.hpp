@@ -7,17 +7,33 @@
 
 namespace bookstore::shop {
 
-/// The part of a code that the shop keeps.
+/// The part of a code that the shop keeps, and what the request knows about it.
 struct CardCode {
     static constexpr std::size_t length_min = 6, length_max = 64;
 
     std::string hash = {}, last4 = {};
-    static constexpr auto fields() { return list(&CardCode::hash, &CardCode::last4); }
+    // These two are only for a code that gets money.
+    std::optional<bool> is_new = {}; ///< whether the clerk means a new card or a known one; nothing: either
+    bool finds_book = false; ///< a scan of the code finds a book or goods, so it cannot become a card's
+    static constexpr auto fields() {
+        return list(&CardCode::hash, &CardCode::last4, field(&CardCode::is_new, {.since = 15}),
+                    field(&CardCode::finds_book, {.since = 15, .read_only = true}));
+    }
     bool operator==(const CardCode&) const = default;
     bool empty() const { return hash.empty(); }
 
     /// Empty unless `text` is a code. Case, blanks and hyphens do not count.
-    static CardCode of(std::string_view text);
+    static CardCode of(std::string_view text, std::optional<bool> is_new = {});
+};
+
+/// The gift card of a checkout.
+struct OfferedCard : CardCode {
+    std::optional<std::int64_t> expected =
+        {}; ///< the checkout is refused if the card would pay another amount
+    static constexpr auto fields() {
+        return CardCode::fields() + list(field(&OfferedCard::expected, {.since = 15}));
+    }
+    bool operator==(const OfferedCard&) const = default;
 };
 
 /// Checks the form of a gift card's code. The message never quotes `text`, which is secret.
@@ -39,6 +55,15 @@ struct GiftCard {
                     field("last4", &GiftCard::last4), field("balance", &GiftCard::balance, {.min = 0}));
     }
     bool operator==(const GiftCard&) const = default;
+};
+
+/// A card as the catalog shows it. A held card is older than a restore, so its balance may be too high.
+struct CardStatus : GiftCard {
+    bool held = false;
+    static constexpr auto fields() {
+        return GiftCard::fields() + list(field("held", &CardStatus::held, optional_since(15)));
+    }
+    bool operator==(const CardStatus&) const = default;
 };
 
 /// `balance` is the new balance. `hash` is set only for a new or replaced code.

@@ -80,6 +80,8 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"gift_card.corrected", 14}, Subject::money},
     {{"gift_card.replaced", 14}, Subject::money},
     {{"gift_card.opened", 14}, Subject::money},
+    {{"gift_cards.held", 15}, Subject::money},
+    {{"gift_cards.released", 15}, Subject::money},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -137,6 +139,8 @@ inline constexpr std::string_view gift_card_paid_out = word(words, "gift_card.pa
 inline constexpr std::string_view gift_card_corrected = word(words, "gift_card.corrected");
 inline constexpr std::string_view gift_card_replaced = word(words, "gift_card.replaced");
 inline constexpr std::string_view gift_card_opened = word(words, "gift_card.opened");
+inline constexpr std::string_view gift_cards_held = word(words, "gift_cards.held");
+inline constexpr std::string_view gift_cards_released = word(words, "gift_cards.released");
 } // namespace entry_type
 
 struct StockDelta {

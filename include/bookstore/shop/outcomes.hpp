@@ -421,12 +421,15 @@ struct Refused {
         card_full,
         unclear_line,
         paid_for_cards,
+        card_code,
+        card_held,
+        refused_before,
     };
     friend constexpr auto levels_of(Reason) {
         return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u,
                           10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u,
                           12u, 12u, 12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u,
-                          13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u};
+                          13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 15u, 15u, 15u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
@@ -530,7 +533,7 @@ struct MoneyBooked {
     bool operator==(const MoneyBooked&) const = default;
 };
 
-/// Nothing changed: the gift card lacks the money.
+/// Nothing changed: the gift card lacks the money, or would pay another amount than OfferedCard::expected.
 struct CardBalance : GiftCard {
     static constexpr std::uint64_t feature_level = 14;
 
@@ -538,11 +541,12 @@ struct CardBalance : GiftCard {
     bool operator==(const CardBalance&) const = default;
     Refusal refusal() const {
         return {409, "card-balance",
-                "The gift card that ends in " + last4 + " does not have that much; nothing was changed."};
+                "The gift card that ends in " + last4 +
+                    " does not have the balance that the request expects; nothing was changed."};
     }
 };
 
-/// Nothing changed, and the key can be used again.
+/// Nothing changed. Below level 15, the key can be used again.
 struct CodeRefused {
     static constexpr std::uint64_t feature_level = 14;
     static constexpr std::string_view unknown = "unknown", expired = "expired", below_minimum = "minimum",

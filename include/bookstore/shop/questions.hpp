@@ -13,7 +13,15 @@
 namespace bookstore::shop {
 
 /// Commands store a set of these as bits, so values are only appended.
-enum class Question : std::uint8_t { embargo, test_order, open_order, repeated_delivery };
+enum class Question : std::uint8_t {
+    embargo,
+    test_order,
+    open_order,
+    repeated_delivery,
+    large_amount,
+    incomplete_invoice,
+    restored_card
+};
 
 /// A set of questions.
 enum class Questions : std::uint32_t {};

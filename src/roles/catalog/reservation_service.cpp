@@ -29,6 +29,9 @@ ReservationService::ReservationService(const NodeContext& context, CatalogReplic
                                 "At the leader: how much longer cancellations and erasures by age pause")),
       overdue_orders_(context.metrics.gauge(
           "bookstored_overdue_orders", "At the leader: unpaid orders whose cancellation waits, up to 500")),
+      cards_held_(
+          context.metrics.gauge("bookstored_gift_cards_held",
+                                "At the leader: 1 from a restore until an owner releases all gift cards")),
       task_(context, replica,
             {.name = "expiry",
              .pause = [this] { return std::exchange(progressed_, false) ? expiry_pause : expiry_interval; },
@@ -52,6 +55,7 @@ void ReservationService::stop() {
     task_.stop();
     pause_seconds_.Set(0);
     overdue_orders_.Set(0);
+    cards_held_.Set(0);
 }
 
 awaitable<base::result<std::uint64_t>> ReservationService::confirm_leadership(base::TimePoint deadline) {
@@ -95,6 +99,7 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     co_return replica_.state().quote_checkout(wanted.lines, {.method = "",
                                                              .delivery = "",
                                                              .tariff = wanted.tariff,
+                                                             .rest_min = wanted.rest_min,
                                                              .day = wanted.day,
                                                              .costs = wanted.costs,
                                                              .waits = wanted.waits,
@@ -112,7 +117,7 @@ Call<CardPage> ReservationService::find_cards(FindCards wanted, base::TimePoint 
     const shop::CatalogState& state = replica_.state();
     CardPage page;
     if (!wanted.code.empty()) {
-        if (const shop::GiftCard* card = state.find_card(wanted.code)) page.gift_cards.push_back(*card);
+        if (const auto card = state.find_card(wanted.code)) page.gift_cards.push_back(*card);
         co_return page;
     }
     page = {state.gift_cards(wanted.after, wanted.last4, wanted.limit + 1), state.outstanding()};
@@ -215,6 +220,7 @@ bool ReservationService::has_due_work() {
     const Due due = replica_.leading() ? find_due() : Due{};
     pause_seconds_.Set(has_deadlines_ ? static_cast<double>(due.overdue.pause_seconds) : 0);
     overdue_orders_.Set(static_cast<double>(due.overdue.orders.size()));
+    cards_held_.Set(replica_.leading() && replica_.state().holds_cards() ? 1 : 0);
     return due.note || !due.expiries.empty();
 }
 

@@ -58,6 +58,7 @@ private:
     bool has_deadlines_; ///< other shops store no notes
     prometheus::Gauge& pause_seconds_;
     prometheus::Gauge& overdue_orders_;
+    prometheus::Gauge& cards_held_;
     base::LogLimit log_limit_{std::chrono::hours(1)};
     shop::ItemId served_until_{}, embargoes_until_{};
     bool progressed_ = false;        ///< in the last run, so more may be due

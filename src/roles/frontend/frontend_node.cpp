@@ -191,10 +191,12 @@ void FrontendNode::purchase_routes(Routes& routes) {
         route(get, "/buy", {.access = buyers, .safe = false}, &frontend::PurchaseHandler::buy);
     route(post, "/v1/orders", {.access = buyers, .body = BodyType::json},
           [this, reserved = frontend::reserved_order_handler(routes, routes_)](
-              http::Request& request, http::Responder responder, Checked<Purchase> purchase) {
+              http::Request& request, http::Responder responder, Checked<Purchase> purchase,
+              Confirmation answers) {
               // A valid purchase names no reservation, so its body is parsed only once.
               if (purchase)
-                  return purchases_.create_order(request, std::move(responder), std::move(*purchase));
+                  return purchases_.create_order(request, std::move(responder), std::move(*purchase),
+                                                 answers);
               if (record::has_member(request.body, "reservation"))
                   return reserved(request, std::move(responder));
               std::move(responder).send(purchase.error());

@@ -40,7 +40,7 @@ std::string first_few(const auto& values, const auto& to_text) {
 } // namespace
 
 std::size_t purchase_result(const base::result<PurchaseAnswer>& answer) {
-    if (!answer) return base::outcome_is_unknown(answer.error()) ? 6 : 7;
+    if (!answer) return base::outcome_is_unknown(answer.error()) ? 7 : 8;
     return static_cast<std::size_t>(answer->result);
 }
 

@@ -25,9 +25,9 @@ void log_call(rpc::Method called, unsigned order_replica);
 void log_served_calls(rpc::Detour& transport);
 
 /// As the log and the metrics name them.
-inline constexpr std::array<std::string_view, 8> purchase_results{
-    "bought",   "out_of_stock",  "unknown_item", "key_reused",
-    "repeated", "total_changed", "unknown",      "refused"};
+inline constexpr std::array<std::string_view, 9> purchase_results{
+    "bought",        "out_of_stock", "unknown_item", "key_reused", "repeated",
+    "total_changed", "needs_day",    "unknown",      "refused"};
 /// An index of `purchase_results`.
 std::size_t purchase_result(const base::result<PurchaseAnswer>& answer);
 

@@ -71,8 +71,7 @@ std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) c
 }
 
 shop::ShopDay ShopLink::today(const std::string& time_zone) const {
-    return feature_level() < 14 ? shop::ShopDay{}
-                                : shop::shop_day_at(context_.scheduler.wall_now(), time_zone);
+    return shop::shop_day_at(context_.scheduler.wall_now(), time_zone);
 }
 
 Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
@@ -153,7 +152,8 @@ Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::
     CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
     if (auto* reserved = std::get_if<shop::Reserved>(&outcome)) co_return std::move(reserved->reservation);
     CO_TRY(ordered, co_await find(wanted, deadline));
-    if (ordered.empty() || ordered.front().is_open()) co_return base::Errc::not_found;
+    const bool is_asked = std::holds_alternative<shop::NeedsConfirmation>(outcome);
+    if (ordered.empty() || (ordered.front().is_open() && !is_asked)) co_return base::Errc::not_found;
     co_return std::move(ordered.front());
 }
 

@@ -96,7 +96,10 @@ awaitable<bool> JournalCopier::step() {
     // A running shop goes on without an id, for example while a full disk refuses the command.
     if (!identified && catalog->waiting) co_return false;
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
-    co_await set_rules(std::min(catalog->level, replica_.feature_level()), catalog->waiting);
+    const std::uint64_t level = std::min(catalog->level, replica_.feature_level());
+    co_await set_rules(level, catalog->waiting);
+    // The rules of an older backup would open the shop without holding its gift cards.
+    if (catalog->waiting && rules_level_ < level) co_return false;
 
     const bool linked = catalog->journal.started && catalog->page.after == cursor_;
     if (linked && (!catalog->page.entries.empty() || !catalog->waiting))
@@ -126,8 +129,8 @@ awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits
     const bool is_new = level > rules_level_, recalls = !is_new && recalled_ && !catalog_waits;
     if (!is_new && !recalls) co_return;
     shop::SwitchRules change{shop::tariff_at_counter(context_.config.settings)};
-    change.level_12 = change.level_13 = true;
-    change.level_14 = level >= 14;
+    change.level_12 = change.level_13 = change.level_14 = true;
+    change.level_15 = level >= 15;
     std::vector<shop::OrderNumber> orders;
     if (recalls)
         orders = replica_.state().open_orders(recalled_.value_or(shop::OrderNumber{}), recalled_at_once);

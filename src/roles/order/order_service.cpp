@@ -21,53 +21,6 @@ bool is_valid(const Purchase& purchase) {
     return shop::is_idempotency_key(purchase.key) && !shop::problem_with(purchase.lines);
 }
 
-shop::CatalogCommand command_for(const Purchase& purchase, base::WallTime at) {
-    shop::Sell sell{purchase.key, purchase.lines, at};
-    if (purchase.expected_total) return shop::SellAtTotal{std::move(sell), *purchase.expected_total};
-    return sell;
-}
-
-PurchaseAnswer answer_of(PurchaseAnswer::Result result) {
-    PurchaseAnswer answer;
-    answer.result = result;
-    return answer;
-}
-
-PurchaseAnswer bought(shop::Order order) {
-    PurchaseAnswer answer;
-    answer.order = std::move(order);
-    return answer;
-}
-
-/// The answer when the catalog did not sell now.
-struct NotSold {
-    Answer operator()(const shop::OutOfStock& refusal) const {
-        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::out_of_stock);
-        answer.shortages = refusal.items;
-        return answer;
-    }
-    Answer operator()(const shop::UnknownItem& unknown) const {
-        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::unknown_item);
-        answer.item = shop::number(unknown.item);
-        return answer;
-    }
-    Answer operator()(const shop::TotalChanged& changed) const {
-        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::total_changed);
-        answer.order.lines = changed.lines;
-        answer.order.total = changed.total.value_or(shop::total_of(changed.lines));
-        return answer;
-    }
-    Answer operator()(const shop::AlreadySold& before) const {
-        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::repeated);
-        answer.order.number = before.number;
-        return answer;
-    }
-    Answer operator()(const shop::KeyReused&) const { return answer_of(PurchaseAnswer::Result::key_reused); }
-    Answer operator()(const shop::NotReady&) const { return Errc::not_ready; }
-    Answer operator()(const shop::MemoryFull&) const { return Errc::overloaded; }
-    Answer operator()(const auto&) const { return Errc::protocol_error; }
-};
-
 } // namespace
 
 struct PurchaseExecutor::Batch {
@@ -127,7 +80,7 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
     sales.reserve(batch.admitted.size());
     const base::WallTime at = scheduler_.wall_now();
     for (const std::size_t i : batch.admitted)
-        sales.push_back(command_for(batch.purchases[i], at));
+        sales.push_back(purchase_command(batch.purchases[i], at));
     auto sale = co_await backends_.sell(std::move(sales), deadline);
     if (!sale) {
         for (const std::size_t i : batch.admitted)
@@ -137,11 +90,7 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
     for (std::size_t n = 0; n < batch.admitted.size(); ++n) {
         const std::size_t i = batch.admitted[n];
         Answer& answer = batch.answers[i];
-        if (auto* sold = std::get_if<shop::Sold>(&sale->outcomes[n]))
-            answer = bought(shop::Order::of(sold->number, std::move(batch.purchases[i].key), sold->at,
-                                            std::move(sold->lines), sold->total));
-        else
-            answer = std::visit(NotSold{}, sale->outcomes[n]);
+        answer = purchase_answer(batch.purchases[i], sale->outcomes[n]);
         if (answer) answer->times.catalog = sale->took;
     }
 }

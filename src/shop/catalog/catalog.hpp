@@ -134,10 +134,22 @@ struct SupplyHistory {
 };
 
 struct StoredCard : GiftCard {
+    static constexpr std::size_t replaced_max = 20; ///< then the oldest is forgotten
+
     /// The card had this code before any replacement. It stays known, so a repeated import skips it.
     std::string first_hash = {};
+    std::vector<std::string> replaced = {}; ///< the hashes between the first and the present one
+    EntryNumber trusted{};                  ///< the ShopRow::cards_held that does not apply to this card
     static constexpr auto fields() {
-        return GiftCard::fields() + list(field("first_hash", &StoredCard::first_hash));
+        return GiftCard::fields() + list(field("first_hash", &StoredCard::first_hash),
+                                         field("replaced", &StoredCard::replaced, {.since = 15}),
+                                         field("trusted", &StoredCard::trusted, {.since = 15}));
+    }
+
+    std::vector<std::string> hashes() const {
+        std::vector<std::string> all = replaced;
+        all.insert(all.end(), {first_hash, hash});
+        return all;
     }
 };
 
@@ -211,7 +223,8 @@ struct Catalog {
     std::set<std::pair<std::string, CardNumber>> cards_by_hash;
     record::Table<StoredCard> gift_cards{
         tables, {gift_cards_table, "gift_cards", 14}, [this](const StoredCard& card) {
-            cards_by_hash.insert({{card.hash, card.card}, {card.first_hash, card.card}});
+            for (std::string& hash : card.hashes())
+                cards_by_hash.emplace(std::move(hash), card.card);
         }};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the books of open orders that the present command has changed
@@ -264,6 +277,11 @@ using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
 PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits);
 /// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
 PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total, const Waits& waits);
+/// Remembers a refusal of the `request` for a new key. Returns it, or MemoryFull.
+CatalogOutcome remember_refusal(Catalog& catalog, const std::string& key, base::WallTime at,
+                                RememberedChange refused);
+/// The answer for a key that remember_refusal() or a change has used.
+std::optional<CatalogOutcome> repeat_refusal(Catalog& catalog, const std::string& key, std::uint64_t request);
 /// Whether a purchase, a refusal or a change has this key, with or without quotes.
 bool is_remembered(const Catalog& catalog, const std::string& key);
 
@@ -275,6 +293,8 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
                 std::vector<LineFacts>* facts, const std::vector<std::string>& corrected = {});
 /// The rates of a purchase or a reservation without a checkout; nothing: it records none.
 std::optional<Tariff> plain_tariff(const Catalog& catalog);
+/// The total of `lines` with shipping and tax.
+std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff);
 /// See NamedTotal::extras.
 std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff);
 CatalogOutcome preview(const Catalog& catalog, const std::vector<Line>& lines, const NewCheckout& checkout);
@@ -319,6 +339,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeTill& command, Entry entry);
 const GiftCard* find_card(const Catalog& catalog, const CardCode& code);
 /// Returns a refusal if the card's balance is below `amount`.
 std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount);
+bool is_card_held(const Catalog& catalog, CardNumber card);
+/// Like refuse_debit(), for a person who takes the money off. Asks if the card is held.
+std::optional<CatalogOutcome> refuse_taking(const Catalog& catalog, CardNumber card, std::int64_t amount,
+                                            Questions confirmed);
 /// Returns a refusal if `credits` cannot be added to their cards, which may be new.
 std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::vector<CardSale>& credits);
 CardMovement movement_of(const Catalog& catalog, CardNumber card, std::int64_t amount);
@@ -328,7 +352,9 @@ CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry ent
 /// that, so the money only becomes a payment.
 void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited);
 
-void enact_cards(Catalog& catalog, const CardChange& change);
+/// Holds all cards, after a restore or a recovery.
+void hold_cards(Catalog& catalog, base::WallTime at);
+void enact_cards(Catalog& catalog, const Entry& entry);
 void undo_cards(Catalog& catalog, const Entry& entry);
 /// Appends entries with all cards, for an order group that has missed some entries about gift cards.
 void restate_cards(Catalog& catalog, base::WallTime at);
@@ -419,6 +445,10 @@ CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
 ShopDay day_of(const ChangeTerms& terms);
 /// Book::published if that is a day after `day`, and otherwise an empty text. Also empty without a `day`.
 std::string embargo_of(const Catalog& catalog, ItemId item, ShopDay day);
+/// The question `embargo` for a plain purchase, if it needs one. `day`: see Sell::day.
+std::optional<NeedsConfirmation> question_of_purchase(const Catalog& catalog,
+                                                      const std::vector<SoldLine>& lines, ShopDay day,
+                                                      base::WallTime at);
 /// Enters each line's embargo_of() into its `facts`, and returns the last of those days.
 std::string note_embargoes(const Catalog& catalog, const std::vector<SoldLine>& lines,
                            std::vector<LineFacts>& facts, ShopDay day);

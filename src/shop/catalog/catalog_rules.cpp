@@ -140,6 +140,7 @@ CatalogOutcome decide(Catalog& catalog, const SwitchRules& command) {
             if (row.staying == 0) catalog.withdrawn_books.put({row.id, row.import, WithdrawnBook::none});
     if (command.level_13) catalog.shop.level_13 = true;
     if (command.level_14) catalog.shop.level_14 = true;
+    if (command.level_15) catalog.shop.level_15 = true;
     for (const AwaitedCopies& first : command.awaited)
         recall_awaited(catalog.holdings, first);
     if (command.is_last_page) catalog.shop.knows_awaited = true;
@@ -218,11 +219,17 @@ PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal to
     return refuse(catalog, sell, std::get<OutOfStock>(refusal));
 }
 
+/// The hash under which the question about a purchase is remembered.
+std::uint64_t hash_of_lines(const Sell& sell) {
+    return request_hash(Sell{"", sell.lines});
+}
+
 /// The answer to a request whose `key` has a remembered outcome.
 std::optional<CatalogOutcome> refuse_again(Catalog& catalog, const std::string& key, const Sell& sell,
                                            ExpectedTotal total) {
     auto remembered = catalog.outcomes.find(key);
     if (!remembered) return std::nullopt;
+    if (remembered->request) return repeat_refusal(catalog, key, hash_of_lines(sell));
     if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
     const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
     if (changed != nullptr &&
@@ -239,6 +246,10 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total,
     if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
     Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at,
                std::get<std::vector<SoldLine>>(std::move(priced)), 0};
+    if (auto asked = question_of_purchase(catalog, sale.lines, sell.day, sell.at))
+        return sell.day == ShopDay{}
+                   ? *asked
+                   : remember_refusal(catalog, sell.key, sell.at, {hash_of_lines(sell), *asked});
     sale.total = total_of(sale.lines);
     if (catalog.sales.bytes() >= catalog.shop.memory_max() || catalog.journal.is_full()) return MemoryFull{};
 
@@ -338,9 +349,10 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
 }
 
 /// After any other outcome, the key can be used again. The table `sales` has the key of Sold.
-bool is_final(const CatalogOutcome& outcome) {
+bool is_final(const Catalog& catalog, const CatalogOutcome& outcome) {
+    if (std::holds_alternative<CodeRefused>(outcome)) return catalog.rules_level() >= 15;
     return !std::holds_alternative<Sold>(outcome) && !std::holds_alternative<MemoryFull>(outcome) &&
-           !std::holds_alternative<CountOutdated>(outcome) && !std::holds_alternative<CodeRefused>(outcome) &&
+           !std::holds_alternative<CountOutdated>(outcome) &&
            !std::holds_alternative<ConditionFailed>(outcome) &&
            !std::holds_alternative<InvalidCommand>(outcome) && !std::holds_alternative<Outdated>(outcome) &&
            !std::holds_alternative<NotReady>(outcome) && !std::holds_alternative<Denied>(outcome) &&
@@ -376,7 +388,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
 
     CatalogOutcome outcome = change(catalog, command, std::move(entry));
     serve_touched(catalog, outcome);
-    if (is_final(outcome)) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
+    if (is_final(catalog, outcome)) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
     return outcome;
 }
 
@@ -426,6 +438,23 @@ PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal 
     if (catalog.sales.find(key)) return CatalogOutcome(KeyReused{});
     if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
     return price_or_refuse(catalog, sell, total, waits);
+}
+
+CatalogOutcome remember_refusal(Catalog& catalog, const std::string& key, base::WallTime at,
+                                RememberedChange refused) {
+    if (catalog.outcomes.bytes(Kind::refusal) >= catalog.refusals_bytes_max()) return MemoryFull{};
+    catalog.outcomes.add_refusal(key, at, refused);
+    return std::move(refused.outcome);
+}
+
+std::optional<CatalogOutcome> repeat_refusal(Catalog& catalog, const std::string& key,
+                                             std::uint64_t request) {
+    const std::string known = remembered_form(catalog, key).value_or(key);
+    auto remembered = catalog.outcomes.find(known);
+    if (!remembered || !remembered->request) return std::nullopt;
+    if (remembered->request != request) return KeyReused{};
+    catalog.outcomes.renew_refusal(known);
+    return std::move(remembered->outcome);
 }
 
 bool is_remembered(const Catalog& catalog, const std::string& key) {

@@ -231,16 +231,22 @@ std::vector<CatalogCommand> CatalogState::expiries(base::WallTime now, std::size
     return impl_->is_waiting() ? std::vector<CatalogCommand>() : impl_->holdings.expiries(now, limit);
 }
 
-const GiftCard* CatalogState::find_card(const CardCode& code) const {
-    return shop::find_card(*impl_, code);
+std::optional<CardStatus> CatalogState::find_card(const CardCode& code) const {
+    const GiftCard* card = shop::find_card(*impl_, code);
+    if (card == nullptr) return std::nullopt;
+    return CardStatus{*card, is_card_held(*impl_, card->card)};
 }
 
-std::vector<GiftCard> CatalogState::gift_cards(CardNumber after, std::string_view last4,
-                                               std::size_t limit) const {
-    std::vector<GiftCard> found;
+bool CatalogState::holds_cards() const {
+    return impl_->shop.cards_held != EntryNumber{};
+}
+
+std::vector<CardStatus> CatalogState::gift_cards(CardNumber after, std::string_view last4,
+                                                 std::size_t limit) const {
+    std::vector<CardStatus> found;
     for (const GiftCard& card : impl_->gift_cards.rows_from(CardNumber{number(after) + 1})) {
         if (found.size() == limit) break;
-        if (last4.empty() || card.last4 == last4) found.push_back(card);
+        if (last4.empty() || card.last4 == last4) found.push_back({card, is_card_held(*impl_, card.card)});
     }
     return found;
 }

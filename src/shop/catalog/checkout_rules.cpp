@@ -36,12 +36,21 @@ void move_share(const Catalog& catalog, Entry& entry, std::int64_t sign) {
         CardChange{.movements = {movement_of(catalog, share.card, sign * share.amount)}, .unattended = true};
 }
 
-std::optional<CatalogOutcome> refuse_card(const Catalog& catalog, const NewCheckout& checkout) {
+std::optional<CatalogOutcome> refuse_card(const Catalog& catalog, const NewCheckout& checkout,
+                                          const std::vector<SoldLine>& lines) {
     if (!checkout.gift_card) return std::nullopt;
     if (catalog.rules_level() < 14 || !checkout.sale) return NotReady{};
     if (checkout.sale->test) return Refused{Reason::test_order};
     const GiftCard* card = find_card(catalog, *checkout.gift_card);
-    return card == nullptr ? Refused{Reason::unknown_card} : refuse_debit(catalog, card->card, 1);
+    if (card == nullptr) return Refused{Reason::unknown_card};
+
+    const std::int64_t total = total_for(catalog, lines, checkout.tariff);
+    const std::int64_t share = CardShare::of(*card, total, checkout.rest_min).amount;
+    if (checkout.gift_card->expected.value_or(share) != share)
+        return CardBalance{{card->card, "", card->last4, card->balance}};
+    if (checkout.quota.client != 0 && checkout.confirmed == Questions{} && is_card_held(catalog, card->card))
+        return Refused{Reason::card_held};
+    return refuse_taking(catalog, card->card, 1, checkout.confirmed);
 }
 
 /// Nothing if no card pays a part of `total`.
@@ -164,12 +173,6 @@ std::vector<SoldLine> at_list_prices(const Catalog& catalog, const std::vector<L
     return priced;
 }
 
-std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff) {
-    if (!tariff.on_top) return total_of(lines) + tariff.shipping_for(lines);
-    std::vector<LineFacts> facts;
-    return quote_for(catalog, lines, tariff, &facts).total;
-}
-
 /// The total of `lines` after the checkout's agreed costs and discounts. Nothing if its discounts or
 /// its code are refused; the caller then reports that refusal instead of total-changed.
 std::optional<std::int64_t> agreed_total(const Catalog& catalog, std::vector<SoldLine> lines,
@@ -247,6 +250,49 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     return entry.order == OrderNumber{} ? reservation_of(entry) : closed_by(reservation_of(entry), entry);
 }
 
+/// For a valid command whose key has made no reservation.
+CatalogOutcome decide_new(Catalog& catalog, const Reserve& command) {
+    const NewCheckout* checkout = command.checkout ? &*command.checkout : nullptr;
+    if (checkout != nullptr && checkout->refused)
+        return catalog.rules_level() < 15 ? CatalogOutcome(NotReady{}) : Refused{Reason::refused_before};
+    if (checkout != nullptr)
+        if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
+    NewCheckout plain;
+    if (checkout == nullptr) plain.tariff = plain_tariff(catalog).value_or(Tariff());
+    const NewCheckout& terms = checkout != nullptr ? *checkout : plain;
+    auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
+                                   expected_in(catalog, command, terms), terms.waits);
+    if (auto* listed = std::get_if<std::vector<SoldLine>>(&lines))
+        lines = agreed_lines(catalog, std::move(*listed), terms);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) {
+        if (auto* changed = std::get_if<TotalChanged>(refusal);
+            changed != nullptr && !changed->total && !terms.costs.empty())
+            changed->total = agreed_total(catalog, changed->lines, terms);
+        return with_total(catalog, std::move(*refusal), terms.tariff);
+    }
+    auto& priced = std::get<std::vector<SoldLine>>(lines);
+    catalog.holdings.make_room();
+    if (lacks_room(catalog)) return MemoryFull{};
+    if (checkout != nullptr) {
+        if (auto refusal = refuse_card(catalog, *checkout, priced)) return std::move(*refusal);
+        if (const auto refusal =
+                exceeded_quota(catalog, *checkout, command.lines, total_of(priced), command.author.at))
+            return *refusal;
+        if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
+    }
+    return Reserved{reserve(catalog, command, std::move(priced), terms.tariff)};
+}
+
+/// Whether the client is told that its request has failed for good.
+bool is_refusal(const CatalogOutcome& outcome) {
+    return std::visit(
+        [](const auto& one) {
+            if constexpr (requires { one.refusal(); }) return one.refusal().status != 503;
+            return false;
+        },
+        outcome);
+}
+
 // ---- Payments ----
 
 CatalogOutcome note_payment(Catalog& catalog, const StrayPayment& payment, std::string_view type,
@@ -287,7 +333,7 @@ bool can_order_late(const Catalog& catalog, const Reservation& reservation, base
                (line.waiting == 0 || may_wait(*book, line.waiting, line.special));
     };
     const CardShare share = reservation.checkout.value_or(CheckoutTerms()).gift_card.value_or(CardShare());
-    return !refuse_debit(catalog, share.card, share.amount) &&
+    return !refuse_taking(catalog, share.card, share.amount, {}) &&
            now <= later_by(reservation.closed_at, ConfirmPayment::late_seconds_max) &&
            std::ranges::all_of(lines_by_item(lines_with_facts(
                                    reservation.lines, reservation.checkout.value_or(CheckoutTerms()))),
@@ -344,6 +390,12 @@ std::optional<Tariff> plain_tariff(const Catalog& catalog) {
     return catalog.file_tariff.empty() ? std::nullopt : std::optional(catalog.file_tariff.front().value);
 }
 
+std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff) {
+    if (!tariff.on_top) return total_of(lines) + tariff.shipping_for(lines);
+    std::vector<LineFacts> facts;
+    return quote_for(catalog, lines, tariff, &facts).total;
+}
+
 std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff) {
     const std::vector<SoldLine> priced = at_list_prices(catalog, lines);
     return total_for(catalog, priced, tariff) - total_of(priced);
@@ -386,9 +438,9 @@ Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines,
 bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog) || !is_valid(command) || !command.checkout) return false;
     const NewCheckout& checkout = *command.checkout;
-    if (checkout.customer != 0 || checkout.anonymous || catalog.is_key_of_reservation(command.key) ||
-        is_remembered(catalog, command.key) || refuse_by_settings(catalog, checkout) ||
-        refuse_card(catalog, checkout))
+    if (checkout.customer != 0 || checkout.anonymous || checkout.refused ||
+        catalog.is_key_of_reservation(command.key) || is_remembered(catalog, command.key) ||
+        refuse_by_settings(catalog, checkout))
         return false;
     const PricedLines priced = price_lines(catalog, command.lines, checkout.waits);
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
@@ -397,45 +449,29 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     const PricedLines agreed = agreed_lines(catalog, *lines, checkout);
     const auto* lowered = std::get_if<std::vector<SoldLine>>(&agreed);
     return (!expected || expected->for_books() == total_of(*lines)) && lowered != nullptr &&
-           !lacks_room(catalog) &&
+           !lacks_room(catalog) && !refuse_card(catalog, checkout, *lowered) &&
            !exceeded_quota(catalog, checkout, command.lines, total_of(*lowered), command.author.at);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog)) return NotReady{};
-    const NewCheckout* checkout = command.checkout ? &*command.checkout : nullptr;
     if (!is_valid(command)) return InvalidCommand{};
     if (const Reservation* made = catalog.holdings.reservation(command.key))
         return command.has_made(*made) ? CatalogOutcome(Reserved{*made}) : KeyReused{};
     if (const OrderNumber order = catalog.order_of_reservation(command.key); order != OrderNumber{})
         return MUTANT("forgets-ordered-checkout") ? CatalogOutcome(KeyReused{}) : AlreadySold{order};
 
-    if (checkout != nullptr)
-        if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
-    NewCheckout plain;
-    if (checkout == nullptr) plain.tariff = plain_tariff(catalog).value_or(Tariff());
-    const NewCheckout& terms = checkout != nullptr ? *checkout : plain;
-    auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
-                                   expected_in(catalog, command, terms), terms.waits);
-    if (auto* listed = std::get_if<std::vector<SoldLine>>(&lines))
-        lines = agreed_lines(catalog, std::move(*listed), terms);
-    if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) {
-        if (auto* changed = std::get_if<TotalChanged>(refusal);
-            changed != nullptr && !changed->total && !terms.costs.empty())
-            changed->total = agreed_total(catalog, changed->lines, terms);
-        return with_total(catalog, std::move(*refusal), terms.tariff);
-    }
-    auto& priced = std::get<std::vector<SoldLine>>(lines);
-    catalog.holdings.make_room();
-    if (lacks_room(catalog)) return MemoryFull{};
-    if (checkout != nullptr) {
-        if (auto refusal = refuse_card(catalog, *checkout)) return std::move(*refusal);
-        if (const auto refusal =
-                exceeded_quota(catalog, *checkout, command.lines, total_of(priced), command.author.at))
-            return *refusal;
-        if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
-    }
-    return Reserved{reserve(catalog, command, std::move(priced), terms.tariff)};
+    if (catalog.rules_level() < 15) return decide_new(catalog, command);
+
+    if (is_remembered(catalog, command.key))
+        if (auto repeated = repeat_refusal(catalog, command.key, request_hash(command)))
+            return std::move(*repeated);
+    CatalogOutcome outcome = decide_new(catalog, command);
+    // Otherwise an earlier attempt that arrives late could order for a customer who was refused.
+    if (!is_refusal(outcome) || is_remembered(catalog, command.key) || MUTANT("forgets-refused-checkout"))
+        return outcome;
+    return remember_refusal(catalog, command.key, command.author.at,
+                            {request_hash(command), std::move(outcome)});
 }
 
 // A full journal stops neither a release nor a payment: the number of reservations limits their entries.
@@ -457,6 +493,9 @@ CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command) {
         if (reservation.checkout) break;
         if (is_over || lacks_copies(catalog, reservation))
             shop::release(catalog, reservation, is_over ? "expired" : "released", command.author);
+        else if (auto asked =
+                     question_of_purchase(catalog, reservation.lines, command.day, command.author.at))
+            return std::move(*asked);
         else
             place_order(catalog, reservation, "", command.author);
         break;

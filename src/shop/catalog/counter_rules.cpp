@@ -164,6 +164,9 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     if (auto* refusal = std::get_if<CatalogOutcome>(&tendered)) return std::move(*refusal);
     NeedsConfirmation asked{.embargo = note_embargoes(catalog, quote.lines, quote.facts, day_of(sale.terms))};
     if (!asked.embargo.empty()) asked.ask(Question::embargo, sale.terms.confirmed);
+    const auto uses_held_card = [&](const Payment& one) { return is_card_held(catalog, one.card); };
+    if (std::ranges::any_of(std::get<Payments>(tendered), uses_held_card))
+        asked.ask(Question::restored_card, sale.terms.confirmed);
     if (!asked.questions.empty()) return asked;
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
@@ -229,6 +232,9 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     const auto [paid, missing] = std::ranges::mismatch(order.payments, payments, is_same);
     if (paid != order.payments.end() || (payments.empty() && order.total > 0)) return;
     payments.erase(payments.begin(), missing);
+    // The recovery has held the cards, and only a person releases one.
+    if (std::ranges::any_of(payments, [&](const Payment& one) { return is_card_held(catalog, one.card); }))
+        return;
     Entry further;
     further.at = sale.terms.author.at;
     further.by = sale.terms.author.name;
@@ -256,7 +262,8 @@ CatalogOutcome OrderDecision::void_sale(const StaffStep& handover) {
             return Refused{Reason::counted_since};
     const std::vector<CardMovement> cards = order_.gift_cards.value_or({});
     for (const CardMovement& sold : cards)
-        if (auto refusal = refuse_debit(catalog_, sold.card, sold.amount)) return std::move(*refusal);
+        if (auto refusal = refuse_taking(catalog_, sold.card, sold.amount, confirmed_))
+            return std::move(*refusal);
     Entry made = entry(entry_type::order_undone);
     describe_undoing(catalog_, made, order_, handover);
     std::string former = describe_reopening(made);

@@ -49,6 +49,32 @@ std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<
     return std::nullopt;
 }
 
+/// Takes back as much of the discounts as the total needs to reach NewCheckout::rest_min. `before` has the
+/// lines without them.
+std::vector<SoldLine> with_minimum(const Catalog& catalog, const std::vector<SoldLine>& before,
+                                   std::vector<SoldLine> lowered, const NewCheckout& checkout) {
+    const GiftCard* card = checkout.gift_card ? find_card(catalog, *checkout.gift_card) : nullptr;
+    if (checkout.rest_min == 0 || (card != nullptr && card->balance >= checkout.rest_min)) return lowered;
+    const std::int64_t total = total_for(catalog, lowered, checkout.tariff);
+    if (total == 0 || total >= checkout.rest_min) return lowered;
+
+    const auto full_cost = [&](const SoldLine& line) {
+        return std::ranges::find(before, line.item, &SoldLine::item)->cost;
+    };
+    std::vector<PricedCopies> savings;
+    savings.reserve(lowered.size());
+    for (const SoldLine& line : lowered)
+        savings.push_back({savings.size(), line.quantity, full_cost(line) - line.cost});
+    const auto smaller = discounted(savings, {"", checkout.rest_min - total});
+    if (!smaller || std::ssize(*smaller) > lines_rules.max) return lowered;
+
+    std::vector<SoldLine> raised;
+    for (const auto& [origin, quantity, saving] : *smaller)
+        raised.push_back(
+            {lowered[origin].item, lowered[origin].title, quantity, full_cost(lowered[origin]) - saving});
+    return raised;
+}
+
 } // namespace
 
 PricedLines lowered_lines(const Catalog& catalog, const std::vector<SaleLine>& lines, const OrderTerms& terms,
@@ -91,7 +117,10 @@ PricedLines agreed_lines(const Catalog& catalog, std::vector<SoldLine> lines, co
             own != terms.lines.end())
             wanted.back().discount = own->discount;
     }
-    return lowered_lines(catalog, wanted, terms, checkout.day);
+    PricedLines priced = lowered_lines(catalog, wanted, terms, checkout.day);
+    auto* lowered = std::get_if<std::vector<SoldLine>>(&priced);
+    if (lowered == nullptr || catalog.rules_level() < 15) return priced;
+    return with_minimum(catalog, lines, std::move(*lowered), checkout);
 }
 
 Boxed<OrderTerms> recorded_terms(const Catalog& catalog, OrderTerms terms) {

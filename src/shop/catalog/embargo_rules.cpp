@@ -6,6 +6,18 @@
 #include "shop/catalog/order_decision.hpp"
 
 namespace bookstore::shop {
+namespace {
+
+/// Book::published. Every purchase asks for it, so it is cut out of the JSON, which allocates nothing.
+std::string_view published_of(const StoredBook& book) {
+    constexpr std::string_view member = R"("published":")";
+    const std::size_t found = book.details.find(member);
+    if (found == std::string::npos) return "";
+    const std::string_view rest = std::string_view(book.details).substr(found + member.size());
+    return rest.substr(0, rest.find('"'));
+}
+
+} // namespace
 
 ShopDay shop_day_at(base::WallTime time, const std::string& time_zone) {
     constexpr std::int64_t day_ms = 86'400'000;
@@ -18,10 +30,28 @@ ShopDay day_of(const ChangeTerms& terms) {
 
 std::string embargo_of(const Catalog& catalog, ItemId item, ShopDay day) {
     const StoredBook* book = catalog.inventory.find(item);
-    if (book == nullptr || book->details.empty() || day == ShopDay{} || catalog.rules_level() < 14) return "";
-    const std::string published = book->book().published;
+    if (book == nullptr || day == ShopDay{} || catalog.rules_level() < 14) return "";
+    const std::string_view published = published_of(*book);
     const auto out = base::parse_day(published);
-    return out && out->time_since_epoch().count() > static_cast<std::int64_t>(day) ? published : "";
+    return out && out->time_since_epoch().count() > static_cast<std::int64_t>(day) ? std::string(published)
+                                                                                   : "";
+}
+
+std::optional<NeedsConfirmation> question_of_purchase(const Catalog& catalog,
+                                                      const std::vector<SoldLine>& lines, ShopDay day,
+                                                      base::WallTime at) {
+    using namespace std::chrono;
+    if (catalog.rules_level() < 15) return std::nullopt;
+    // No time zone is more than 12 hours behind UTC.
+    const auto earliest = floor<days>(milliseconds(static_cast<std::int64_t>(at)) - hours(12));
+    if (day == ShopDay{}) day = static_cast<ShopDay>(earliest.count());
+
+    NeedsConfirmation asked;
+    for (const SoldLine& line : lines)
+        asked.embargo = std::max(asked.embargo, embargo_of(catalog, line.item, day));
+    if (asked.embargo.empty()) return std::nullopt;
+    asked.ask(Question::embargo, {});
+    return asked;
 }
 
 std::string note_embargoes(const Catalog& catalog, const std::vector<SoldLine>& lines,

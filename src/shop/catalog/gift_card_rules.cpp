@@ -7,23 +7,35 @@ namespace {
 
 void erase_card(Catalog& catalog, CardNumber card) {
     if (catalog.gift_cards.find(card) == nullptr) return;
-    const StoredCard erased = catalog.gift_cards.erase(card);
-    catalog.cards_by_hash.erase({erased.hash, card});
-    catalog.cards_by_hash.erase({erased.first_hash, card});
+    for (const std::string& hash : catalog.gift_cards.erase(card).hashes())
+        catalog.cards_by_hash.erase({hash, card});
 }
 
-void put_card(Catalog& catalog, const GiftCard& card) {
+/// `keeps_code`: the card's present code stays known as a replaced one.
+void put_card(Catalog& catalog, const GiftCard& card, bool keeps_code) {
     const StoredCard* known = catalog.gift_cards.find(card.card);
-    const StoredCard row{card, known != nullptr ? known->first_hash : card.hash};
+    StoredCard row = known != nullptr ? *known : StoredCard{card, card.hash, {}, catalog.shop.cards_held};
+    if (keeps_code && row.hash != row.first_hash) row.replaced.push_back(row.hash);
+    std::erase(row.replaced, card.hash);
+    if (row.replaced.size() > StoredCard::replaced_max) row.replaced.erase(row.replaced.begin());
+    static_cast<GiftCard&>(row) = card;
+
     erase_card(catalog, card.card);
     catalog.gift_cards.put(row);
-    catalog.cards_by_hash.insert({{row.hash, row.card}, {row.first_hash, row.card}});
+    for (std::string& hash : row.hashes())
+        catalog.cards_by_hash.emplace(std::move(hash), row.card);
 }
 
-/// The index's rows of the cards that have this code, or had it first.
+/// The index's rows of the cards that have this code, or had it.
 auto cards_with(const Catalog& catalog, const CardCode& code) {
     return std::ranges::subrange(catalog.cards_by_hash.lower_bound({code.hash, CardNumber{}}),
                                  catalog.cards_by_hash.upper_bound({code.hash, CardNumber{UINT64_MAX}}));
+}
+
+/// Whether a code that no card has now is unfit for one: its former holder, or any scan of the book, could
+/// spend the money.
+bool is_unfit(const Catalog& catalog, const CardCode& code) {
+    return catalog.rules_level() >= 15 && (code.finds_book || !cards_with(catalog, code).empty());
 }
 
 /// Ignores an unknown card: after a recovery, an entry may name a card that this catalog lacks.
@@ -39,7 +51,9 @@ std::optional<CatalogOutcome> describe_card_change(const Catalog& catalog, const
     const GiftCard* card = catalog.gift_cards.find(command.card);
     if (card == nullptr) return Refused{Reason::unknown_card};
     if (!command.method.empty() && !takes_method(catalog, command.method)) return Refused{Reason::method_off};
-    if (auto refusal = refuse_debit(catalog, card->card, -command.amount)) return refusal;
+    if (auto refusal = refuse_taking(catalog, card->card, -command.amount, command.terms.confirmed))
+        return refusal;
+    if (!command.code.empty() && is_unfit(catalog, command.code)) return Refused{Reason::card_code};
     if (command.amount > 0 && card->balance + command.amount > amount_max) return Refused{Reason::card_full};
     entry.type = command.method.empty() ? entry_type::gift_card_corrected : entry_type::gift_card_paid_out;
     CardChange& change = entry.gift_cards.emplace({{movement_of(catalog, card->card, command.amount)}});
@@ -68,10 +82,28 @@ std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber ca
     return CardBalance{{card, "", now.last4, now.balance}};
 }
 
+bool is_card_held(const Catalog& catalog, CardNumber card) {
+    const StoredCard* row = catalog.gift_cards.find(card);
+    return row != nullptr && catalog.shop.cards_held != EntryNumber{} &&
+           row->trusted != catalog.shop.cards_held;
+}
+
+std::optional<CatalogOutcome> refuse_taking(const Catalog& catalog, CardNumber card, std::int64_t amount,
+                                            Questions confirmed) {
+    if (auto refusal = refuse_debit(catalog, card, amount)) return refusal;
+    NeedsConfirmation asked;
+    if (amount > 0 && is_card_held(catalog, card)) asked.ask(Question::restored_card, confirmed);
+    if (asked.questions.empty()) return std::nullopt;
+    return asked;
+}
+
 std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::vector<CardSale>& credits) {
     std::size_t count = catalog.gift_cards.size();
     for (const auto& [code, amount] : credits) {
         const GiftCard* card = find_card(catalog, code);
+        if (card == nullptr && is_unfit(catalog, code)) return Refused{Reason::card_code};
+        if (code.is_new == (card != nullptr))
+            return Refused{card != nullptr ? Reason::card_exists : Reason::unknown_card};
         if (card == nullptr && ++count > GiftCard::count_max) return Refused{Reason::too_many_cards};
         if (amount > amount_max - (card == nullptr ? 0 : card->balance)) return Refused{Reason::card_full};
     }
@@ -99,6 +131,12 @@ CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credi
 CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry entry) {
     if (!decides_checkouts(catalog) || catalog.rules_level() < 14) return NotReady{};
     if (record::check(command)) return InvalidCommand{};
+    if (command.releases_all) {
+        if (catalog.shop.cards_held == EntryNumber{}) return MoneyBooked{};
+        entry.type = entry_type::gift_cards_released;
+        publish(catalog, entry);
+        return outcome_of(catalog, entry);
+    }
     if (command.opening ? !cards_with(catalog, command.code).empty()
                         : find_card(catalog, command.code) != nullptr)
         return Refused{Reason::card_exists};
@@ -147,7 +185,7 @@ std::optional<CatalogOutcome> OrderDecision::take_card(const ChangeOrder& comman
     if (card == nullptr) return Refused{Reason::unknown_card};
     payment.card = card->card;
     payment.last4 = card->last4;
-    return refuse_debit(catalog_, card->card, payment.amount.value_or(1));
+    return refuse_taking(catalog_, card->card, payment.amount.value_or(1), confirmed_);
 }
 
 void OrderDecision::move_card(Entry& made, CardNumber card, std::int64_t amount) const {
@@ -163,15 +201,37 @@ std::optional<CatalogOutcome> OrderDecision::refuse_removal(const std::vector<Re
     // A step has at most one refund for each card, so each refund can be checked alone.
     for (const Refund& refund : refunds)
         if (refund.card != CardNumber{})
-            if (auto refusal = refuse_debit(catalog_, refund.card, refund.amount)) return refusal;
+            if (auto refusal = refuse_taking(catalog_, refund.card, refund.amount, confirmed_))
+                return refusal;
     return std::nullopt;
 }
 
 // ---- Entries ----
 
-void enact_cards(Catalog& catalog, const CardChange& change) {
-    for (const CardMovement& moved : change.movements)
-        moved.hash.empty() ? set_balance(catalog, moved.card, moved.balance) : put_card(catalog, moved);
+void hold_cards(Catalog& catalog, base::WallTime at) {
+    if (catalog.rules_level() < 15 || catalog.gift_cards.empty()) return;
+    Entry entry;
+    entry.number = coming_number(catalog, entry);
+    entry.at = at;
+    entry.type = entry_type::gift_cards_held;
+    publish(catalog, entry);
+}
+
+void enact_cards(Catalog& catalog, const Entry& entry) {
+    if (entry.type == entry_type::gift_cards_held) catalog.shop.cards_held = entry.number;
+    if (entry.type == entry_type::gift_cards_released) catalog.shop.cards_held = {};
+    if (!entry.gift_cards) return;
+
+    for (const CardMovement& moved : entry.gift_cards->movements) {
+        if (moved.hash.empty())
+            set_balance(catalog, moved.card, moved.balance);
+        else
+            put_card(catalog, moved, catalog.rules_level() >= 15);
+        // Money leaves a held card only after the staff has confirmed that, which releases the card.
+        if (moved.amount < 0 && is_card_held(catalog, moved.card))
+            catalog.gift_cards.change(moved.card,
+                                      [&](StoredCard& row) { row.trusted = catalog.shop.cards_held; });
+    }
 }
 
 void undo_cards(Catalog& catalog, const Entry& entry) {
@@ -183,7 +243,7 @@ void undo_cards(Catalog& catalog, const Entry& entry) {
         else if (change.former_hash.empty())
             erase_card(catalog, moved.card);
         else
-            put_card(catalog, {moved.card, change.former_hash, change.former_last4, moved.balance});
+            put_card(catalog, {moved.card, change.former_hash, change.former_last4, moved.balance}, false);
     }
 }
 

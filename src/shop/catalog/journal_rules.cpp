@@ -136,7 +136,7 @@ void enact(Catalog& catalog, Entry& entry) {
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
     if (entry.purchase) enact_purchase(catalog, entry);
-    if (entry.gift_cards) enact_cards(catalog, *entry.gift_cards);
+    enact_cards(catalog, entry);
     note_handover(catalog, entry);
     note_queues(catalog, entry, 1);
     enact_settings(catalog, entry);
@@ -364,6 +364,7 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
         return InvalidCommand{};
     const bool explained = std::exchange(shop.journal, true) && shop.opening == ItemId{} &&
                            resume.after == catalog.journal.head();
+    const bool may_have_lost = catalog.is_waiting();
     shop.open = ShopRow::Open::yes;
     shop.orders = std::max(shop.orders, OrderNumber{number(resume.next_order) - 1});
     shop.restored = resume.first;
@@ -382,6 +383,7 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
         restate_cards(catalog, resume.at);
         open_all_again(shop);
     }
+    if (may_have_lost) hold_cards(catalog, resume.at);
     open_page(catalog, resume.at);
     enter_unconfirmed_sales(catalog);
     return Done{};

@@ -190,7 +190,8 @@ private:
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
     std::optional<SplitRefund> split_;
-    CardCode credited_;     ///< the card that receives a refund by gift_card
+    CardCode credited_; ///< the card that receives a refund by gift_card
+    Questions confirmed_{};
     bool by_staff_ = false; ///< see CardChange::unattended
     OrderChanged outcome_;
 };

@@ -69,6 +69,7 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
     if (order_.is_test() && catalog_.rules_level() >= 14 &&
         (command.action == OrderAction::pay || !payment.method.empty()))
         return Refused{Reason::test_order};
+    confirmed_ = command.terms.confirmed;
     if (auto refusal = take_card(command, payment)) return std::move(*refusal);
     by_staff_ = command.action != OrderAction::expire && command.action != OrderAction::withdraw;
     const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;

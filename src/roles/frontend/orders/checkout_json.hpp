@@ -86,9 +86,6 @@ struct Cart : Remarks {
         const record::Problem found = shop::problem_with(copies());
         return found || gift_card.empty() ? found : shop::problem_with_code(gift_card);
     }
-    record::Boxed<shop::CardCode> card() const {
-        return gift_card.empty() ? std::nullopt : std::optional(shop::CardCode::of(gift_card));
-    }
     std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
     shop::Waits waits() const {
         shop::Waits all{{}, special_order};
@@ -159,6 +156,7 @@ struct NewCheckout : Cart {
     std::optional<std::int64_t> expected_total = {};
     std::optional<shop::Customer> customer = {}; ///< only the staff may leave it out
     std::int64_t due_days = 0;
+    std::optional<std::int64_t> expected_gift_card = {};
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules name{.max = 100, .optional = true};
@@ -168,18 +166,24 @@ struct NewCheckout : Cart {
                     field("customer", &C::customer, {.optional = true}),
                     field("special_order", &C::special_order, {.optional = true}),
                     field("gift_card", &C::gift_card, {.optional = true}),
+                    field("expected_gift_card", &C::expected_gift_card, {.min = 0, .optional = true}),
                     field("due_days", &C::due_days, shop::OrderTerms::due_days_rules)) +
                terms_fields();
     }
 
     /// `customer` with the remarks. An order without a customer gets one who has only those.
     std::optional<shop::Customer> person() const { return with_remarks(customer); }
+    record::Boxed<shop::OfferedCard> card() const {
+        if (gift_card.empty()) return std::nullopt;
+        return shop::OfferedCard{shop::CardCode::of(gift_card), expected_gift_card};
+    }
     record::Boxed<shop::AskedTerms> terms() const { return terms_with(static_cast<std::uint32_t>(due_days)); }
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the parser calls it on the exact type
     record::Problem problem() const {
         if (customer && (customer->has_remarks() || (customer->billing && customer->billing->has_remarks())))
             return "tax_exempt and reference must be top-level members, not members of customer";
         if (customer && customer->name.empty()) return "name is missing";
+        if (expected_gift_card && gift_card.empty()) return "expected_gift_card needs gift_card";
         if (due_days > 0 && !payment.empty() && payment != shop::payment_method::later)
             return "due_days needs the payment later";
         return Cart::problem();
@@ -219,7 +223,7 @@ struct NewSale : shop::SellAtCounter, Remarks {
         for (const NewTender& one : tenders)
             payments.push_back({one.method, one.amount, shop::CardCode::of(one.code)});
         for (const SoldCard& one : cards)
-            gift_cards.push_back({shop::CardCode::of(one.code), one.amount});
+            gift_cards.push_back({shop::CardCode::of(one.code, one.is_new), one.amount});
     }
 };
 

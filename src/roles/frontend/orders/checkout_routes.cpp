@@ -96,7 +96,7 @@ Checked<void> check_code(const RouteContext& context, const http::Request& reque
     return {};
 }
 
-/// The smallest amount that a gift card may leave to pay: Stripe's minimum charge, or 0.
+/// The smallest amount that a gift card or a discount may leave to pay: Stripe's minimum charge, or 0.
 std::uint32_t rest_min_for(const cluster::Config& config, bool by_stripe) {
     return by_stripe ? static_cast<std::uint32_t>(outside::stripe::minimum_charge(config.currency)) : 0;
 }
@@ -137,22 +137,31 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
                         body.waits(),  body.costs(),  body.terms_with(0)};
     if (!body.tax_exempt.empty()) wanted.tariff.drop_tax();
     if (!body.code.empty()) wanted.day = context.link.today(settings.time_zone);
+
+    const std::vector<std::string> payments = usable_payments(context.config, settings);
+    const bool later = body.payment == shop::payment_method::later;
+    const bool by_stripe = !later && std::ranges::count(payments, shop::payment_method::stripe) > 0;
+    const std::uint32_t rest_min = rest_min_for(context.config, by_stripe);
+    std::optional<shop::GiftCard> card;
+    if (!body.gift_card.empty()) {
+        if (!body.payment.empty() && !later && std::ranges::count(payments, body.payment) == 0)
+            co_return http::problem(400, "payment must be one of " + boost::join(payments, ", "));
+        CO_TRY(found, co_await look_up_card(context, request, body.gift_card));
+        if (by_stripe && is_test_mode(context.config))
+            co_return refusal_response(shop::Refused{shop::Refused::Reason::test_order}.refusal());
+        card = found;
+    }
+    // A card that can pay the minimum leaves nothing for Stripe. Below level 15, no discount gives way.
+    if (wanted.terms && (!card || card->balance < rest_min) && context.link.feature_level() >= 15)
+        wanted.rest_min = rest_min;
+
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
     const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
     if (quoted == nullptr) co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
     json::ShownQuote shown = shown_quote(quoted->quote);
     if (const shop::DiscountCode* code = settings.find_code(body.code)) shown.code = code->code;
-    if (body.gift_card.empty()) co_return shown;
-    const std::vector<std::string> payments = usable_payments(context.config, settings);
-    if (!body.payment.empty() && body.payment != shop::payment_method::later &&
-        std::ranges::count(payments, body.payment) == 0)
-        co_return http::problem(400, "payment must be one of " + boost::join(payments, ", "));
-    const bool by_stripe = body.payment != shop::payment_method::later &&
-                           std::ranges::count(payments, shop::payment_method::stripe) > 0;
-    CO_TRY(card, co_await look_up_card(context, request, body.gift_card));
-    if (by_stripe && is_test_mode(context.config))
-        co_return refusal_response(shop::Refused{shop::Refused::Reason::test_order}.refusal());
-    shown.gift_card = shop::CardShare::of(card, shown.total, rest_min_for(context.config, by_stripe));
+    if (!card) co_return shown;
+    shown.gift_card = shop::CardShare::of(*card, shown.total, rest_min);
     shown.due = shown.total - shown.gift_card->amount;
     co_return shown;
 }
@@ -236,7 +245,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     checkout.terms = wanted.terms();
     if (!wanted.tax_exempt.empty()) checkout.tariff.drop_tax();
     checkout.gift_card = wanted.card();
-    if (checkout.gift_card) checkout.rest_min = rest_min_for(config, !later);
+    if (checkout.gift_card || checkout.terms) checkout.rest_min = rest_min_for(config, !later);
     checkout.settings.version = settings.version;
     if (!settings.is_saved()) checkout.settings.seller = static_cast<const shop::Seller&>(settings);
     if (client != 0)
@@ -374,6 +383,22 @@ void mark_refused_later(const RouteContext& context, const shop::StoreCustomer& 
                [&context, customer, id, deadline] { return mark_refused(context, customer, id, deadline); });
 }
 
+/// Answers with a refusal that this frontend has found, unless an earlier attempt has made the checkout. The
+/// catalog remembers the refusal first, so that no late attempt can order.
+Attempting refuse_checkout(const RouteContext& context, const json::NewCheckout& wanted,
+                           std::optional<shop::Reserve> command, const std::string& key,
+                           shop::StoreCustomer customer, http::Response refusal, base::TimePoint deadline) {
+    if (command && command->checkout && refusal.status < 500 && context.link.feature_level() >= 15) {
+        command->checkout->refused = true;
+        const auto remembered = co_await context.link.reserve(*command, deadline);
+        if (!remembered) co_return change_failure(remembered.error(), true);
+        if (remembered->other_settings) co_return base::Errc::not_ready;
+    }
+    CO_TRY(earlier, co_await earlier_checkout(context, wanted, key, deadline));
+    if (!earlier) co_return refusal;
+    co_return co_await repeat_checkout(context, wanted, *earlier, std::move(customer), deadline);
+}
+
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 /// A checkout whose copies the cache shows needs no such call.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve& command,
@@ -396,8 +421,12 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     }
     auto priced = co_await context.link.reserve(command, deadline);
     if (priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome)) {
-        CO_TRY(id, co_await store_customer(context, customer, deadline));
-        terms.customer = id;
+        const auto id = co_await store_customer(context, customer, deadline);
+        if (!id && id.error().status == 429)
+            co_return co_await refuse_checkout(context, wanted, command, command.key, customer, id.error(),
+                                               deadline);
+        if (!id) co_return id.error();
+        terms.customer = *id;
         priced = co_await context.link.reserve(command, deadline);
     }
     if (!priced) {
@@ -434,7 +463,7 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
 
 Attempting checkout_under(const RouteContext& context, const shop::Settings& settings,
                           const http::Request& request, const Checked<json::NewCheckout>& body,
-                          KnownCustomer& known) {
+                          Confirmation answers, KnownCustomer& known) {
     const NodeContext& node = context.node;
     if (!settings.has_checkout() && !settings.is_saved()) co_return no_checkout();
     const std::string key(request.header("Idempotency-Key").value_or(""));
@@ -470,21 +499,21 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
                                  body->person().value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
     if (customer.customer.email.empty()) customer.per_address_max = 0;
+    if (command.value && command.value->checkout) {
+        command.value->key = key;
+        command.value->author.at = caller.now;
+        command.value->checkout->day = context.link.today(settings.time_zone);
+        if (staff) command.value->checkout->confirmed = answers.confirmed;
+    }
     Attempt attempt;
     if (refusal) {
-        CO_TRY(earlier, co_await earlier_checkout(context, *body, key, request.deadline));
-        if (!earlier) {
-            const std::uint64_t id = std::exchange(known.id, 0);
-            co_await mark_refused(context, customer, id, request.deadline);
-            co_return std::move(*refusal);
-        }
-        attempt = co_await repeat_checkout(context, *body, *earlier, std::move(customer), request.deadline);
+        const std::uint64_t id = std::exchange(known.id, 0);
+        attempt = co_await refuse_checkout(context, *body, std::move(command.value), key, customer,
+                                           std::move(*refusal), request.deadline);
+        if (attempt.status != 201) co_await mark_refused(context, customer, id, request.deadline);
     } else {
         INVARIANT(command.value.has_value());
         shop::Reserve& reserve = *command.value;
-        reserve.key = key;
-        reserve.author.at = caller.now;
-        if (reserve.checkout) reserve.checkout->day = context.link.today(settings.time_zone);
         if (settings.always_invoices()) customer.customer.billing = customer.customer.as_billing();
         attempt = co_await make_checkout(context, *body, reserve, customer, known, request.deadline);
     }
@@ -493,13 +522,13 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     co_return attempt;
 }
 
-Handling create_checkout(const RouteContext& context, http::Request& request,
-                         Checked<json::NewCheckout> body) {
+Handling create_checkout(const RouteContext& context, http::Request& request, Checked<json::NewCheckout> body,
+                         Confirmation answers) {
     if (!request.header("Idempotency-Key"))
         request.headers.emplace_back("Idempotency-Key", context.node.random.uuid());
     KnownCustomer known;
     const auto attempt = [&](const shop::Settings& settings) {
-        return checkout_under(context, settings, request, body, known);
+        return checkout_under(context, settings, request, body, answers, known);
     };
     Reply reply = co_await under_current_settings(context, request.deadline, attempt);
     mark_refused_later(context, known.command, known.id);

@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/case_conv.hpp>
 
 #include <bookstore/http/client_address.hpp>
+#include <bookstore/protocol/order_actions.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
 
@@ -68,8 +69,11 @@ Handling print_card(const RouteContext& context, http::Request& request, CardPat
     co_return paper_response(request, printer);
 }
 
-Handling change_card(const RouteContext& context, const http::Request& request, shop::ChangeGiftCard change) {
+/// `code` is the text of ChangeGiftCard::code.
+Handling change_card(const RouteContext& context, const http::Request& request, shop::ChangeGiftCard change,
+                     std::string code) {
     if (const auto problem = change.problem()) co_return http::problem(400, *problem);
+    CO_CHECK(co_await note_book(context, std::move(code), change.code, request.deadline));
     change.terms = keyed_terms(context.node, request, std::move(change.terms));
     shop::CatalogCommand command = change;
     CO_TRY(booked, co_await book_money(context, std::move(command), change.terms.key, request.deadline));
@@ -83,38 +87,46 @@ Handling issue_card(const RouteContext& context, http::Request& request, json::N
                     shop::ChangeTerms terms) {
     return change_card(context, request,
                        {{},
-                        shop::CardCode::of(card.code),
+                        shop::CardCode::of(card.code, card.is_new),
                         card.amount,
                         "",
                         std::move(card.reason),
                         card.opening,
-                        std::move(terms)});
+                        std::move(terms)},
+                       card.code);
 }
 
 Handling move_balance(const RouteContext& context, http::Request& request, CardPath path,
-                      json::NewCardMovement moved, shop::ChangeTerms terms) {
+                      json::NewCardMovement moved, Confirmation answers, shop::ChangeTerms terms) {
+    terms.confirmed = answers.confirmed;
     if (moved.method.empty() && !http::is_owner(context.config.credentials, request))
         co_return http::owners_only();
     shop::ChangeGiftCard change{
         path.card,       {}, moved.amount, std::move(moved.method), std::move(moved.reason), false,
         std::move(terms)};
-    co_return co_await change_card(context, request, std::move(change));
+    co_return co_await change_card(context, request, std::move(change), "");
 }
 
 Handling replace_code(const RouteContext& context, http::Request& request, CardPath path,
                       // NOLINTNEXTLINE(performance-unnecessary-value-param): handlers take inputs by value
                       json::GivenCode given, shop::ChangeTerms terms) {
-    return change_card(
-        context, request,
-        {.card = path.card, .code = shop::CardCode::of(given.code), .terms = std::move(terms)});
+    return change_card(context, request,
+                       {.card = path.card, .code = shop::CardCode::of(given.code), .terms = std::move(terms)},
+                       given.code);
+}
+
+Handling release_cards(const RouteContext& context, http::Request& request, OrEmpty<json::NoMembers>,
+                       shop::ChangeTerms terms) {
+    terms = keyed_terms(context.node, request, std::move(terms));
+    shop::CatalogCommand command = shop::ChangeGiftCard{.terms = terms, .releases_all = true};
+    CO_CHECK(co_await book_money(context, std::move(command), terms.key, request.deadline));
+    co_return no_content().with("Idempotency-Key", terms.key);
 }
 
 } // namespace
 
-Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::Request& request,
-                                      std::string code) {
-    if (context.link.feature_level() < shop::ChangeGiftCard::feature_level)
-        co_return feature_level_response(shop::ChangeGiftCard::feature_level);
+Checking<shop::CardStatus> look_up_card(const RouteContext& context, const http::Request& request,
+                                        std::string code) {
     const bool is_stranger = !is_staff(context.config, request);
     const std::string client = http::network_of(request.client);
     const base::TimePoint now = context.node.scheduler.now();
@@ -128,7 +140,30 @@ Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::R
     if (found && found->gift_cards.empty()) co_return unknown_card();
     if (is_stranger) context.wrong_codes.forgive(client, now);
     if (!found) co_return found.error();
+    if (is_stranger && found->gift_cards.front().held)
+        co_return refusal_response(shop::Refused{shop::Refused::Reason::card_held}.refusal());
     co_return std::move(found->gift_cards.front());
+}
+
+Checking<void> note_book(const RouteContext& context, std::string text, shop::CardCode& code,
+                         base::TimePoint deadline) {
+    if (code.empty() || text.empty()) co_return Checked<void>();
+    // A book's barcode counts even if the shop does not have that book yet.
+    code.finds_book = json::is_book_barcode(text);
+
+    std::vector<Query> scans;
+    const auto scan = [&]() -> Query& { return scans.emplace_back(Query::of(Query::Shape::books)); };
+    if (const auto isbn = shop::parse_isbn(text)) scan().isbns = {*isbn};
+    scan().sku = text;
+    // Scanners report a UPC with its 12 digits, or as an EAN with a leading zero.
+    if (text.size() == 12) scan().sku = "0" + text;
+    if (text.size() == 13 && text.starts_with('0')) scan().sku = text.substr(1);
+    for (const Query& query : scans) {
+        if (code.finds_book || query.sku.size() > shop::sku_rules.max) continue;
+        CO_TRY(found, co_await context.reads.find(query, deadline));
+        code.finds_book = !boost::json::parse(found.body).at("books").as_array().empty();
+    }
+    co_return Checked<void>();
 }
 
 void gift_card_routes(Routes& routes, const RouteContext& context) {
@@ -137,6 +172,7 @@ void gift_card_routes(Routes& routes, const RouteContext& context) {
     constexpr RouteRules owners{http::Access::owner, level}, staff{http::Access::administrator, level};
     const auto route = routes.of(context);
     route(post, "/v1/gift-card-lookups", {http::Access::open, level}, &answer_card_lookup);
+    route(post, "/v1/gift-card-releases", {http::Access::owner, 15}, &release_cards);
     route(get, "/v1/gift-cards", staff, &list_cards);
     route(post, "/v1/gift-cards", owners, &issue_card);
     route(get, "/v1/gift-cards/{card}", {.access = staff.access, .level = level, .time = ledger_wait_max},

@@ -149,7 +149,8 @@ Checking<void> prepare_shipment(const RouteContext& context, const shop::Setting
 }
 
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
-                      int status) {
+                      int status, std::string credited_code) {
+    CO_CHECK(co_await note_book(context, std::move(credited_code), command.gift_card, request.deadline));
     CO_CHECK(co_await complete_change(context, request, command));
     shop::OrderChanged change;
     CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline, &change));
@@ -185,11 +186,6 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
         .with("Location",
               "/v1/orders/" + std::to_string(number(command.order)) + "/papers/" + invoice->number);
 }
-
-struct NoConfirmation {
-    shop::Questions confirmed{};
-    void read(http::Parameters& /*given*/) const {}
-};
 
 struct RefundPath : OrderPath {
     std::string id;
@@ -285,10 +281,9 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     for_each_order_route([&]<typename Body>(OrderRoute<Body> row) {
         using Path = std::conditional_t<std::is_same_v<Body, json::OneRefund>, RefundPath, OrderPath>;
-        using Answers = std::conditional_t<requires { Body::is_asked; }, Confirmation, NoConfirmation>;
         // NOLINTBEGIN(performance-unnecessary-value-param): a handler that waits takes its inputs by value
         const auto handle = [&context, row](http::Request& request, OrEmpty<Body> body, Path path,
-                                            Answers answers, shop::ChangeTerms terms) {
+                                            Confirmation answers, shop::ChangeTerms terms) {
             terms.confirmed = answers.confirmed;
             shop::ChangeOrder command{.action = row.action, .order = path.order, .terms = std::move(terms)};
             if constexpr (std::is_same_v<Body, json::NewInvoice>) {
@@ -296,7 +291,9 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
             } else {
                 body.fill(command);
                 if constexpr (std::is_same_v<Path, RefundPath>) command.text = std::move(path.id);
-                return change_order(context, request, std::move(command), row.status);
+                std::string code;
+                if constexpr (requires { body.credited_code(); }) code = body.credited_code();
+                return change_order(context, request, std::move(command), row.status, std::move(code));
             }
         };
         // NOLINTEND(performance-unnecessary-value-param)

@@ -19,8 +19,11 @@ inline http::Response too_many_codes(base::Duration wait) {
         .with("Retry-After", std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()));
 }
 /// The gift card with this code. Limits the codes that strangers can try.
-Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::Request& request,
-                                      std::string code);
+Checking<shop::CardStatus> look_up_card(const RouteContext& context, const http::Request& request,
+                                        std::string code);
+/// Sets CardCode::finds_book of a code that may become a card's. Only the frontend has its `text`.
+Checking<void> note_book(const RouteContext& context, std::string text, shop::CardCode& code,
+                         base::TimePoint deadline);
 /// Proposes a command about a till or gift cards, whose terms have a key. Every answer names that key.
 Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::CatalogCommand command,
                                        std::string key, base::TimePoint deadline);

@@ -19,7 +19,7 @@ using boost::asio::awaitable;
 class PurchaseHandler::PurchaseAttempt final : public PendingPurchase,
                                                public std::enable_shared_from_this<PurchaseAttempt> {
 public:
-    PurchaseAttempt(PurchaseHandler& handler, Purchase wanted, ToResponse to_response,
+    PurchaseAttempt(PurchaseHandler& handler, Purchase wanted, Confirmation answers, ToResponse to_response,
                     const http::Request& request, http::Responder responder)
         : PendingPurchase(std::move(wanted)),
           handler_(handler),
@@ -27,6 +27,7 @@ public:
           timed_(wants_timing(request)),
           has_credential_(http::bearer(request.headers).has_value()),
           is_person_(request.person.has_value()),
+          confirms_embargo_(confirms_embargo(handler.context_.config, request, answers)),
           admitted_(is_staff(handler.context_.config, request)),
           began_(handler.context_.scheduler.now()),
           attempts_(handler.context_, handler.selector_, handler.budget_, cluster::Role::order,
@@ -51,6 +52,10 @@ public:
         if (answer) {
             is_decided_ = true;
             attempts_.answered(attempt_);
+            if (answer->result == PurchaseAnswer::Result::needs_day) {
+                const auto selling = [self = shared_from_this()] { return sell_with_day(self); };
+                return net::spawn(handler_.context_.executor, "purchase with a day", selling);
+            }
             if (answer->result != PurchaseAnswer::Result::repeated) return complete(answer);
             const auto reading = [self = shared_from_this(), first = *answer] {
                 return answer_from_order(self, first);
@@ -72,10 +77,11 @@ private:
         else
             self->complete(current.error());
     }
-    void refuse_as_closed() {
+    void refuse(http::Response response) {
         --handler_.in_flight_;
-        std::move(responder_).send(shop_closed(handler_.settings_, has_credential_));
+        std::move(responder_).send(std::move(response));
     }
+    void refuse_as_closed() { refuse(shop_closed(handler_.settings_, has_credential_)); }
     void dispatch(const std::optional<ReplicaAttempts::Attempt>& attempt) {
         if (attempt) return send(*attempt);
         const auto waiting = [self = shared_from_this()] { return wait_for_replica(self); };
@@ -93,6 +99,23 @@ private:
         const FindOrderRequest order{shop::number(first.order.number)};
         const auto found = co_await self->handler_.link_.ask(method::find_order, order, self->last_deadline);
         self->complete(answer_repeated(self->purchase, first, found));
+    }
+    /// Order servers do not know the shop's time zone, so this attempt goes straight to the catalog.
+    static awaitable<void> sell_with_day(std::shared_ptr<PurchaseAttempt> self) {
+        PurchaseHandler& handler = self->handler_;
+        const auto view = co_await handler.settings_.read(self->last_deadline);
+        if (!view) co_return self->complete(base::Errc::outcome_unknown);
+        const shop::ShopDay day = self->confirms_embargo_ ? shop::after_every_embargo
+                                                          : handler.link_.today((*view)->settings.time_zone);
+        auto command = purchase_command(self->purchase, handler.context_.scheduler.wall_now(), day);
+        auto outcome = co_await handler.link_.propose(std::move(command), self->last_deadline);
+        if (!outcome) co_return self->complete(base::Errc::outcome_unknown);
+        if (std::holds_alternative<shop::NeedsConfirmation>(*outcome))
+            co_return self->refuse(change_response(*outcome, 0));
+
+        const Answer answer = purchase_answer(self->purchase, *outcome);
+        if (!answer || answer->result != PurchaseAnswer::Result::repeated) co_return self->complete(answer);
+        co_await answer_from_order(self, *answer);
     }
     void send(const ReplicaAttempts::Attempt& attempt) {
         if (is_closed()) return refuse_as_closed(); // a new frontend knows only now that a replica is up
@@ -117,7 +140,7 @@ private:
     PurchaseHandler& handler_;
     const ToResponse to_response_;
     const bool timed_, has_credential_; ///< the client asks for the time of each tier
-    const bool is_person_;
+    const bool is_person_, confirms_embargo_;
     bool admitted_;           ///< it is from the staff, or was sent already and may have bought
     bool is_decided_ = false; ///< answers to its other attempts no longer count
     const base::TimePoint began_;
@@ -137,8 +160,8 @@ PurchaseHandler::PurchaseHandler(ShopLink& link, ReplicaSelector& selector, clus
       events_(events),
       batcher_(context_) {}
 
-void PurchaseHandler::start(ToResponse to_response, Purchase purchase, const http::Request& request,
-                            http::Responder responder) {
+void PurchaseHandler::start(ToResponse to_response, Purchase purchase, Confirmation answers,
+                            const http::Request& request, http::Responder responder) {
     if (auto refusal = set_key(purchase, request, context_.random))
         return std::move(responder).send(std::move(*refusal));
     if (in_flight_ >= in_flight_max) {
@@ -146,7 +169,8 @@ void PurchaseHandler::start(ToResponse to_response, Purchase purchase, const htt
         return std::move(responder).send(response(to_response, base::Errc::overloaded, purchase.key));
     }
     ++in_flight_;
-    std::make_shared<PurchaseAttempt>(*this, std::move(purchase), to_response, request, std::move(responder))
+    std::make_shared<PurchaseAttempt>(*this, std::move(purchase), answers, to_response, request,
+                                      std::move(responder))
         ->start();
 }
 

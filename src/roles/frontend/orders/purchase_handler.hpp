@@ -27,11 +27,13 @@ public:
     PurchaseHandler(ShopLink& link, ReplicaSelector& selector, cluster::RetryBudget& budget,
                     SettingsCache& settings, FrontendMetrics& metrics, EventFeed& events);
 
-    void buy(const http::Request& request, http::Responder responder, OneCopy purchase) {
-        start(&buy_response, std::move(purchase), request, std::move(responder));
+    void buy(const http::Request& request, http::Responder responder, OneCopy purchase,
+             Confirmation answers) {
+        start(&buy_response, std::move(purchase), answers, request, std::move(responder));
     }
-    void create_order(const http::Request& request, http::Responder responder, Purchase purchase) {
-        start(&order_response, std::move(purchase), request, std::move(responder));
+    void create_order(const http::Request& request, http::Responder responder, Purchase purchase,
+                      Confirmation answers) {
+        start(&order_response, std::move(purchase), answers, request, std::move(responder));
     }
 
 private:
@@ -39,7 +41,7 @@ private:
     using ToResponse = http::Response (*)(const Answer&); ///< buy_response or order_response
     class PurchaseAttempt;
 
-    void start(ToResponse to_response, Purchase purchase, const http::Request& request,
+    void start(ToResponse to_response, Purchase purchase, Confirmation answers, const http::Request& request,
                http::Responder responder);
     http::Response response(ToResponse to_response, const Answer& answer, const std::string& key) const;
 

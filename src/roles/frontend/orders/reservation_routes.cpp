@@ -43,7 +43,8 @@ Handling create_reservation(const RouteContext& context, http::Request& request,
 /// Returns the reservation as it is after the action.
 Checking<shop::Reservation> change_reservation(const RouteContext& context, const http::Request& request,
                                                const json::ReservedOrder& named,
-                                               shop::ChangeReservation::Action action) {
+                                               shop::ChangeReservation::Action action,
+                                               Confirmation answers = {}) {
     CO_CHECK(co_await admit_buyer(context, request));
     const FindReservations wanted{{}, named.reservation};
     CO_TRY(found, co_await context.link.find(wanted, request.deadline));
@@ -58,8 +59,19 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
         co_return reservation_refusal(shop::TotalChanged{reservation.lines, reservation.total});
     if (!reservation.is_open()) co_return reservation;
     auto command = shop::ChangeReservation::of(action, reservation, author_of(context.node, request));
-    CO_TRY(changed, co_await context.link.change(std::move(command), request.deadline));
-    co_return std::move(changed);
+    CO_TRY(changed, co_await context.link.change(command, request.deadline));
+    if (!changed.is_open() || action != shop::ChangeReservation::Action::buy) co_return std::move(changed);
+
+    // A book may be under an embargo: see shop::Sell::day.
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    command.day = confirms_embargo(context.config, request, answers)
+                      ? shop::after_every_embargo
+                      : context.link.today(view->settings.time_zone);
+    CO_TRY(outcome, co_await context.link.propose(command, request.deadline));
+    if (std::holds_alternative<shop::NeedsConfirmation>(outcome)) co_return change_response(outcome, 0);
+    CO_TRY(bought, co_await context.link.find(wanted, request.deadline));
+    if (bought.empty() || bought.front().is_open()) co_return base::Errc::outcome_unknown;
+    co_return std::move(bought.front());
 }
 
 Handling release_reservation(const RouteContext& context, http::Request& request, ReservationPath) {
@@ -75,9 +87,10 @@ Handling release_reservation(const RouteContext& context, http::Request& request
                             "reservation-bought", R"("order":)" + std::to_string(number(ended.order)));
 }
 
-Handling buy_reservation(const RouteContext& context, http::Request& request, json::ReservedOrder named) {
-    CO_TRY(bought,
-           co_await change_reservation(context, request, named, shop::ChangeReservation::Action::buy));
+Handling buy_reservation(const RouteContext& context, http::Request& request, json::ReservedOrder named,
+                         Confirmation answers) {
+    CO_TRY(bought, co_await change_reservation(context, request, named, shop::ChangeReservation::Action::buy,
+                                               answers));
     if (bought.order == shop::OrderNumber{})
         co_return http::problem(410, "The reservation has expired or was released; nothing was bought.",
                                 "reservation-ended");

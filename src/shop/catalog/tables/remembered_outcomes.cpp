@@ -15,6 +15,11 @@ namespace {
 constexpr std::array<std::string_view, 2> kind_names{"refusal", "change"};
 constexpr std::int64_t hour_ms = 3'600'000;
 
+/// Whether `text` is a RememberedChange, and no list of refused lines.
+bool has_request(RememberedOutcomes::Kind kind, std::string_view text) {
+    return kind == RememberedOutcomes::Kind::change || text.starts_with("request ");
+}
+
 } // namespace
 
 RememberedOutcomes::RememberedOutcomes(record::Tables& tables, ShopRow& shop)
@@ -41,7 +46,7 @@ std::optional<RememberedOutcomes::Remembered> RememberedOutcomes::find(std::stri
 RememberedOutcomes::Remembered RememberedOutcomes::recall(Kind kind, const Record& record) {
     const Outcome& outcome = record.outcome->first;
     Remembered remembered;
-    if (kind == Kind::change) {
+    if (has_request(kind, outcome.text.value())) {
         auto change = parse_change(outcome.text.value());
         INVARIANT(change.has_value());
         remembered.request = change->request;
@@ -76,6 +81,11 @@ void RememberedOutcomes::add_refusal(std::string_view key, base::WallTime at,
     add(refusals_, key, at, to_text(lines));
 }
 
+void RememberedOutcomes::add_refusal(std::string_view key, base::WallTime at,
+                                     const RememberedChange& refused) {
+    add(refusals_, key, at, to_text(refused));
+}
+
 void RememberedOutcomes::add_change(std::string_view key, base::WallTime at, const RememberedChange& change) {
     add(changes_, key, at, to_text(change));
 }
@@ -87,7 +97,7 @@ void RememberedOutcomes::add(Store& to, std::string_view key, base::WallTime at,
 
 void RememberedOutcomes::renew_refusal(std::string_view key) {
     const Record* found = find(refusals_, key);
-    INVARIANT(found != nullptr);
+    if (found == nullptr) return; // the hash of a change may equal that of a refused request
     const Record old = *found;
     erase(refusals_, old);
     insert(refusals_, {++shop_.outcomes, old.hash, old.outcome});
@@ -153,7 +163,7 @@ void RememberedOutcomes::load(record::RowReader& in) {
     // A known outcome was already validated.
     const bool valid =
         of(kind).outcomes.contains(outcome) ||
-        (kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value());
+        (has_request(kind, text) ? parse_change(text).has_value() : parse_refused_lines(text).has_value());
     if (!valid) in.reject("is not in the format of its kind");
     shop_.outcomes = reported_ = number;
     insert(of(kind), {number, hash ? hash->value : 0, of(kind).acquire(std::move(outcome))});
@@ -187,7 +197,7 @@ void RememberedOutcomes::check_invariants() const {
         for (const Record& record : in->records.all()) {
             INVARIANT(record.number <= shop_.outcomes && in->records.find(record.key()) == &record);
             const auto [lines, request, remembered] = recall(in->kind, record);
-            INVARIANT(in->kind == Kind::change || !problem_with(lines));
+            INVARIANT(request || !problem_with(lines));
             const auto* out_of_stock = std::get_if<OutOfStock>(&remembered);
             INVARIANT(out_of_stock == nullptr || !out_of_stock->items.empty());
         }

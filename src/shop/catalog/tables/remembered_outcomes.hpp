@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// Remembered outcomes that no order group records: refused purchases, and changes made with a key.
+/// Remembered outcomes that no order group records: refused purchases and checkouts, and changes made with a
+/// key.
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -36,8 +37,8 @@ public:
 
     enum class Kind : std::uint8_t { refusal, change };
     struct Remembered {
-        std::vector<Line> lines;                ///< requested; empty for a change
-        std::optional<std::uint64_t> request{}; ///< RememberedChange::request; only for a change
+        std::vector<Line> lines;                ///< as requested
+        std::optional<std::uint64_t> request{}; ///< RememberedChange::request, in place of `lines`
         CatalogOutcome outcome;                 ///< without titles and topics
     };
 
@@ -51,6 +52,7 @@ public:
     }
     // The key of an added outcome is new.
     void add_refusal(std::string_view key, base::WallTime at, const std::vector<RefusedLine>& lines);
+    void add_refusal(std::string_view key, base::WallTime at, const RememberedChange& refused);
     void add_change(std::string_view key, base::WallTime at, const RememberedChange& change);
     /// A refusal was repeated: it becomes as recent as a new one.
     void renew_refusal(std::string_view key);
