@@ -152,8 +152,10 @@ Handling change_order(const RouteContext& context, const http::Request& request,
                       int status, std::string credited_code) {
     CO_CHECK(co_await note_book(context, std::move(credited_code), command.gift_card, request.deadline));
     CO_CHECK(co_await complete_change(context, request, command));
+    const bool undoes = command.action == shop::ChangeOrder::Action::undo;
     shop::OrderChanged change;
     CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline, &change));
+    if (undoes) co_return co_await shown_undoing(context, std::move(made), request, std::move(change));
     co_return shown_order(context, std::move(made), request, status, change);
 }
 
