@@ -191,6 +191,7 @@ void OrderDecision::issue(Invoice paper, const Issuer& issuer, std::uint64_t bil
     paper.at = terms_.at;
     paper.issuer = issuer;
     paper.billing = billing;
+    paper.adds_tax = catalog_.rules_level() >= 15 && !order_.added_tax.empty();
     if (order_.status != order_status::completed && catalog_.rules_level() >= 12)
         shipped_at_.reset(); // undone
     if (has_rules_11_) complete_invoice(paper, order_, shipped_at_, day_);
