@@ -165,11 +165,12 @@ export function CardPage({card, shop, is_owner}: {card: number; shop: Shop; is_o
 }
 
 /** Returns HTML for `code`: a Code 128 barcode with its quiet zones, and the text in groups of four. */
+// A module is 0.25 mm wide: two dots of a receipt printer.
 async function barcode_of(code: string): Promise<string> {
     const drawn: {encodings?: {data: string}[]} = {}, quiet = 10;
     (await import('jsbarcode')).default(drawn, code, {format: 'CODE128'});
     const modules = drawn.encodings!.map(({data}) => data).join(''), bars = [...modules.matchAll(/1+/g)].map(({0: {length}, index}) => `M${quiet + index} 0h${length}v1h-${length}z`);
-    return `<svg viewBox="0 0 ${modules.length + 2 * quiet} 1" preserveAspectRatio="none" aria-hidden="true"><path d="${bars.join('')}"/></svg>${code.replace(/.{4}(?=.)/g, '$&-')}`;
+    return `<svg width="${(modules.length + 2 * quiet) / 4}mm" viewBox="0 0 ${modules.length + 2 * quiet} 1" preserveAspectRatio="none" aria-hidden="true"><path d="${bars.join('')}"/></svg>${code.replace(/.{4}(?=.)/g, '$&-')}`;
 }
 
 /** The printable page of a gift card. It has the code only in the tab that generated the code. */
