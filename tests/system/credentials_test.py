@@ -114,6 +114,7 @@ ACCESS = {
                  'GET /v1/reports/stock': 'administrator',
                  'GET /v1/reports/margins': 'administrator',
                  'POST /v1/book-lookups': 'administrator',
+                 'POST /v1/sku-lookups': 'administrator',
                  'GET /v1/invoices': 'administrator',
                  'GET /v1/orders/{number}/suggested-refund': 'administrator',
                  'POST /v1/reservations': 'public',
@@ -184,6 +185,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/gift-card-lookups': {'code': 'NO-SUCH-CARD'}, 'POST /v1/gift-cards': {'code': 'PRESENT', 'amount': 9},
           'POST /v1/gift-cards/{card}/movements': {'amount': -1, 'method': 'cash'}, 'POST /v1/gift-cards/{card}/replacement': {'code': 'ANOTHER'},
           'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
+          'POST /v1/sku-lookups': {'sku': 'A-1'},
           'POST /v1/book-lookups': {'isbn': '9786000000011'}, 'POST /v1/csv-files': {'rows': [{'cells': [{}]}]},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.

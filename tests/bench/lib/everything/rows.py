@@ -173,6 +173,7 @@ ROUTES = [
         '/v1/orders/{number}/papers/receipt')),
     route('GET /v1/books?q={word}&sort=relevance', lambda h: h.text(1).replace('ü', 'ue')),
     route('GET /v1/books?isbn={isbn}', lambda h: isbn_of(h.item())),
+    route('POST /v1/sku-lookups', body=lambda h: {'sku': f'SKU-{h.item()}'}),
     route('GET /query?item={id}', History.item, role='catalog'),
     route('POST /update?item={id}', History.item, {'delta': -1}, role='catalog'),
     *(route(f'GET {target}', role='catalog') for target in ('/resync?limit=2000', '/heartbeat', '/v1/members')),
