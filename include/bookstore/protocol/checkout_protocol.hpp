@@ -154,6 +154,7 @@ struct ShownOrder : shop::OrderView {
     /// For the staff: shop::payouts_of_void(), while an undo would void the sale, and in the answer to that
     /// undo.
     std::vector<shop::Payment> give_back = {};
+    std::vector<std::string> undoable_refunds = {}; ///< for the staff: shop::undoable_refunds()
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -180,7 +181,8 @@ struct ShownOrder : shop::OrderView {
                     field("repayable", &S::repayable, record::optional_since(14)),
                     field("overdue", &S::overdue, record::optional_since(14)),
                     field("refunded_to", &S::refunded_to, record::optional_since(15)),
-                    field("give_back", &S::give_back, record::optional_since(15)));
+                    field("give_back", &S::give_back, record::optional_since(15)),
+                    field("undoable_refunds", &S::undoable_refunds, record::optional_since(15)));
     }
 
     /// Adds what follows from the account.

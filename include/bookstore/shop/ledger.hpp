@@ -101,6 +101,9 @@ std::vector<std::string> actions_of(const OrderView& order);
 
 /// The step that the action "undo" concerns, or null.
 const StaffStep* last_step(const OrderView& order);
+/// The ids of the refunds that the action "undo_refund" offers: those of the staff, unless "undo" takes them
+/// back with the rest of their step.
+std::vector<std::string> undoable_refunds(const OrderView& order);
 
 /// The reasons why the order needs the staff now, such as "disputed". docs/design/checkout.md lists them.
 std::vector<std::string> flags_of(const OrderView& order);
