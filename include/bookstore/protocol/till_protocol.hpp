@@ -77,13 +77,15 @@ struct Till {
     std::vector<TillMovement> movements = {};
     std::vector<shop::InvoiceTax> tax = {}; ///< of the takings less the refunds
     std::vector<TillVoid> voids = {};
+    std::int64_t last_closing = 0; ///< its number; 0: there is none of level 15
     static constexpr auto fields() {
         using T = Till;
         return list(field("name", &T::name), field("open", &T::is_open),
                     field("since", &T::since, may_be_absent), field("opening", &T::opening),
                     field("expected", &T::expected), field("methods", &T::methods), field("moved", &T::moved),
                     field("discounts", &T::discounts), field("voided", &T::voided),
-                    field("movements", &T::movements), field("tax", &T::tax), field("voids", &T::voids));
+                    field("movements", &T::movements), field("tax", &T::tax), field("voids", &T::voids),
+                    field("last_closing", &T::last_closing, record::optional_since(15)));
     }
 };
 
@@ -106,12 +108,13 @@ struct TillClosing : Till {
     std::string by = {};
     std::int64_t counted = 0, left = 0;
     std::optional<std::int64_t> difference = {}; ///< nothing: the closing has only opened the till
+    std::int64_t to_bank = 0;                    ///< 0 in a closing below level 15
     static constexpr auto fields() {
         using C = TillClosing;
         return list(field("closing", &C::closing), field("at", &C::at), field("by", &C::by, may_be_absent),
                     field("counted", &C::counted), field("difference", &C::difference, may_be_absent),
                     field("left", &C::left)) +
-               Till::fields();
+               Till::fields() + list(field("to_bank", &C::to_bank, record::optional_since(15)));
     }
 };
 

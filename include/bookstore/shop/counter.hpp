@@ -105,9 +105,10 @@ struct ChangeTill {
     TillFacts till;
     std::string reason = {};
     ChangeTerms terms = {};
+    bool is_large = false; ///< compared with the drawer's cash, which the frontend has read from the ledger
     static constexpr auto fields() {
         return list(field("till", &ChangeTill::till), field("reason", &ChangeTill::reason, {.max = 200}),
-                    &ChangeTill::terms);
+                    &ChangeTill::terms, field(&ChangeTill::is_large, {.since = 15, .read_only = true}));
     }
     bool operator==(const ChangeTill&) const = default;
 };

@@ -300,13 +300,15 @@ struct TillFacts {
     bool bank = false;                                   ///< `amount` is a bank transfer, not an expense
     std::optional<std::int64_t> counted = {}, left = {}; ///< of till.closed
     bool after_gap = false; ///< of shop.restored: the journal may lack cash of any till
+    bool level_15 = false;  ///< the ledger applies that level's rules for names and closings
     static constexpr auto fields() {
         using T = TillFacts;
         constexpr record::Rules optional{.optional = true},
             cash{.min = 0, .max = amount_max, .optional = true};
         return list(field("name", &T::name, optional), field("amount", &T::amount, delta_rules),
                     field("bank", &T::bank, optional), field("counted", &T::counted, cash),
-                    field("left", &T::left, cash), field("after_gap", &T::after_gap, optional));
+                    field("left", &T::left, cash), field("after_gap", &T::after_gap, optional),
+                    field("level_15", &T::level_15, hidden_since(15)));
     }
     bool operator==(const TillFacts&) const = default;
 };

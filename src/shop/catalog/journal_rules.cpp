@@ -300,6 +300,7 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
         if (reserves) entry.reservation = entry.number;
     }
     if (catalog.rules_level() >= 12) note_former_counts(catalog, entry);
+    if (entry.till) entry.till->level_15 = catalog.rules_level() >= 15;
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
     note_restocking(catalog, entry);
