@@ -133,7 +133,8 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& pay
     case OrderAction::withdraw:
         if (!order_.withdrawn_at) commit(entry(entry_type::order_withdrawn));
         // No parcel can be on its way, and the next order should get the copies.
-        return order_.waits() ? cancel("withdrawn", true, unasked_refund(), true) : done();
+        if (!(catalog_.rules_level() >= 15 ? order_.is_early() : order_.waits())) return done();
+        return cancel("withdrawn", true, unasked_refund(), true);
     case OrderAction::cancel:
         return cancel(command.text, command.returned.restock || !order_.has_account(), order_.refundable(),
                       command.refunds_later);
