@@ -419,7 +419,8 @@ CatalogOutcome preview(const Catalog& catalog, const std::vector<Line>& lines, c
     std::vector<LineFacts> facts;
     Quote quote =
         quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(priced)), checkout.tariff, &facts);
-    if (note_waiting(catalog, quote.lines, facts) || checkout.terms || !checkout.costs.empty())
+    const bool has_embargo = !note_embargoes(catalog, quote.lines, facts, checkout.day).empty();
+    if (note_waiting(catalog, quote.lines, facts) || has_embargo || checkout.terms || !checkout.costs.empty())
         quote.facts = std::move(facts);
     return Quoted{std::move(quote)};
 }

@@ -129,10 +129,12 @@ struct QuotedLine : shop::SoldLine {
     std::int64_t waiting = 0;
     std::string arrives = {};
     std::optional<std::int64_t> list_cost = {};
+    std::string embargo = {};
     static constexpr auto fields() {
         return SoldLine::fields() + list(field("waiting", &QuotedLine::waiting, {.optional = true}),
                                          field("arrives", &QuotedLine::arrives, {.optional = true}),
-                                         field("list_cost", &QuotedLine::list_cost, {.optional = true}));
+                                         field("list_cost", &QuotedLine::list_cost, {.optional = true}),
+                                         field("embargo", &QuotedLine::embargo, {.optional = true}));
     }
 };
 

@@ -58,8 +58,8 @@ json::ShownQuote shown_quote(const shop::Quote& quote) {
     json::ShownQuote shown{quote};
     shown.facts.resize(quote.lines.size());
     for (std::size_t i = 0; i < quote.lines.size(); ++i)
-        shown.shown_lines.push_back(
-            {quote.lines[i], shown.facts[i].waiting, shown.facts[i].arrives, shown.facts[i].list_cost});
+        shown.shown_lines.push_back({quote.lines[i], shown.facts[i].waiting, shown.facts[i].arrives,
+                                     shown.facts[i].list_cost, shown.facts[i].embargo.text()});
     return shown;
 }
 
@@ -136,7 +136,7 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
     QuoteRequest wanted{body.copies(), *tariff.value, settings.version,
                         body.waits(),  body.costs(),  body.terms_with(0)};
     if (!body.tax_exempt.empty()) wanted.tariff.drop_tax();
-    if (!body.code.empty()) wanted.day = context.link.today(settings.time_zone);
+    wanted.day = context.link.today(settings.time_zone);
 
     const std::vector<std::string> payments = usable_payments(context.config, settings);
     const bool later = body.payment == shop::payment_method::later;
