@@ -19,8 +19,8 @@ public:
             .expect(200);
         shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 200}]})").expect(200);
         for (till_ = 0; till_ < drawers_.size(); ++till_) {
-            drawer() = 15'000;
-            clerk().post(till_path() + "/closings", R"({"counted": 15000})").expect(201);
+            drawer() = untold_.at(till_) = change_money;
+            if (random_.below(2) == 0) close();
         }
     }
 
@@ -43,7 +43,7 @@ public:
     }
 
 private:
-    static constexpr std::int64_t price = 1070, stripe_minimum = 50;
+    static constexpr std::int64_t price = 1070, stripe_minimum = 50, change_money = 15'000;
 
     /// The facts on a receipt.
     struct Sale {
@@ -57,15 +57,24 @@ private:
     std::int64_t& drawer() { return drawers_.at(till_); }
     std::int64_t& card() { return cards_.at(holder_); }
     std::string code() const { return "HOLDERSGIFTCARD" + std::to_string(holder_); }
-    std::string till_path() const { return "/v1/tills/till" + std::to_string(till_); }
-    Client clerk() const {
-        return shop.staff.with("Bookstore-Till", "till" + std::to_string(till_)).new_key();
+    std::int64_t recorded() { return drawer() - untold_.at(till_); }
+    /// Nobody remembers the capitals.
+    std::string till_name() { return (random_.below(2) == 0 ? "till" : "Till") + std::to_string(till_); }
+    std::string till_path() { return "/v1/tills/" + till_name(); }
+    Client clerk() { return shop.staff.with("Bookstore-Till", till_name()).new_key(); }
+    /// The shop must ask, and the clerk sees the mistake.
+    void mistype(const std::string& to, const std::string& body) {
+        clerk().post(to, body).expect(409, R"({"questions": ["large-amount"]})");
+        happened("question");
     }
     void happened(const std::string& what) { ++counts_[what]; }
 
     void sell_card() {
         const std::int64_t value = amount(1500);
         const bool with_book = random_.below(2) == 0;
+        if (random_.below(8) == 0) // a barcode has landed in the field
+            mistype("/v1/sales",
+                    R"({"lines": [{"item": 1}], "tendered": 50123442, "payments": [{"method": "cash"}]})");
         const Answer sale =
             clerk()
                 .post("/v1/sales",
@@ -76,6 +85,7 @@ private:
                 .expect(201);
         drawer() += 5000 - sale.number("/change");
         card() += value;
+        card_money_ += value;
         if (with_book) sales_.push_back({sale.number("/order"), price + value, value, holder_});
     }
 
@@ -103,6 +113,7 @@ private:
         happened(is_spent ? "void of a spent card" : "void");
         if (is_spent) return;
         card() -= sale.onto_card;
+        card_money_ -= std::max<std::int64_t>(sale.onto_card, 0);
         drawer() -= sale.cash;
     }
 
@@ -230,26 +241,39 @@ private:
             .expect(wanted > card() ? 409 : 201);
         if (wanted > card()) return;
         card() -= wanted;
+        card_money_ -= wanted;
         drawer() -= wanted;
+    }
+
+    /// The first answer is lost.
+    Answer book_twice(const std::string& to, const std::string& body) {
+        const Client same = clerk();
+        same.post(to, body).expect(201);
+        return same.post(to, body).expect(201);
     }
 
     void spend() {
         const std::int64_t stamps = amount(900);
-        clerk()
-            .post(till_path() + "/movements", filled(R"({"amount": $, "reason": "Stamps"})", -stamps))
-            .expect(201);
+        const std::string body = filled(R"({"amount": $, "reason": "Stamps"})", -stamps);
+        const bool seems_too_much = stamps > recorded();
+        if (seems_too_much) mistype(till_path() + "/movements", body);
+        book_twice(till_path() + (seems_too_much ? "/movements?confirm=large-amount" : "/movements"), body);
         drawer() -= stamps;
     }
 
-    /// Some coins have rolled away.
+    /// Some coins have rolled away. Before the first count, nobody can tell.
     void close() {
         if (drawer() < 10'010) return;
-        const std::int64_t lost = amount(10) - 1;
-        clerk()
-            .post(till_path() + "/closings", filled(R"({"counted": $, "left": 10000})", drawer() - lost))
-            .expect(201, filled(R"({"difference": $})", -lost));
+        const bool is_first = untold_.at(till_) > 0;
+        const std::int64_t lost = is_first ? 0 : amount(10) - 1, counted = drawer() - lost;
+        if (!is_first) mistype(till_path() + "/closings", filled(R"({"counted": $})", 100 * counted));
+        book_twice(till_path() + "/closings", filled(R"({"counted": $, "left": 10000})", counted))
+            .expect(201, is_first ? R"({"difference": null})" : filled(R"({"difference": $})", -lost));
+        happened(!is_first ? "closing" : recorded() == 0 ? "opening" : "first closing after sales");
+        brought_ += std::exchange(untold_.at(till_), 0);
+        banked_ += counted - 10'000;
+        lost_ += lost;
         drawer() = 10'000;
-        happened("closing");
     }
 
     Answer look_up() const {
@@ -271,7 +295,8 @@ private:
         shop.settle();
         const auto kept = std::pair(till_, holder_);
         for (till_ = 0; till_ < drawers_.size(); ++till_)
-            check_tax(shop.staff.get(till_path()).expect(200, filled(R"({"expected": $})", drawer())).json());
+            check_tax(
+                shop.staff.get(till_path()).expect(200, filled(R"({"expected": $})", recorded())).json());
         for (holder_ = 0; holder_ < cards_.size(); ++holder_) {
             const Answer found = look_up();
             REQUIRE((found.status() == 404 ? 0 : found.number("/balance")) == card());
@@ -280,12 +305,23 @@ private:
     }
 
     void compare_ledger() const {
+        constexpr std::int64_t day_ms = 86'400'000;
         std::map<std::string, std::int64_t> posted;
         const Json ledger = shop.staff.get("/v1/ledger").expect(200, R"({"next": null})").json();
         for (const Json& transaction : ledger.at("transactions").as_array())
             for (const Json& posting : transaction.at("postings").as_array())
                 posted[std::string(posting.at("account").as_string())] += posting.at("amount").as_int64();
-        REQUIRE(posted["assets:cash"] == drawers_[0] + drawers_[1] - 30'000);
+        REQUIRE(posted["assets:cash"] == drawers_[0] + drawers_[1] - untold_[0] - untold_[1]);
+        REQUIRE(-posted["equity:opening"] == brought_);
+        REQUIRE(posted["assets:transit"] == banked_);
+        REQUIRE(posted["expenses:cash-difference"] == lost_);
+        const auto day = [&](int later) {
+            return base::to_iso8601(base::WallTime{static_cast<std::int64_t>(shop.now()) + later * day_ms})
+                .substr(0, 10);
+        };
+        const Answer cards =
+            shop.staff.get("/v1/reports/sales?by=gift-cards&from=" + day(-99) + "&to=" + day(1)).expect(200);
+        REQUIRE(cards.number("/total/takings") - cards.number("/total/refunds") == card_money_);
         REQUIRE(-posted["liabilities:gift-cards"] == cards_[0] + cards_[1] + cards_[2]);
         REQUIRE(posted["liabilities:prepayments"] == 0);
     }
@@ -293,8 +329,11 @@ private:
     base::Random random_;
     Counts& counts_;
     std::array<std::int64_t, 2> drawers_{};
+    std::array<std::int64_t, 2> untold_{}; ///< the change in a drawer that has never been counted
     std::array<std::int64_t, 3> cards_{};
-    std::size_t till_ = 0, holder_ = 0; ///< of the present event
+    std::int64_t brought_ = 0, banked_ = 0, lost_ = 0; ///< of all closings
+    std::int64_t card_money_ = 0;                      ///< taken for gift cards, less what was paid out
+    std::size_t till_ = 0, holder_ = 0;                ///< of the present event
     std::vector<Sale> sales_;
 };
 
@@ -310,7 +349,8 @@ TEST_CASE("the shop agrees with real drawers and gift cards in random stories", 
     if (stories < usual_stories) return;
     for (const char* event :
          {"refused card", "void", "void of a spent card", "undone payment", "lapsed checkout", "lapsed order",
-          "failed refund", "store credit", "closing", "cancelled after its payment", "corrected tax"}) {
+          "failed refund", "store credit", "closing", "cancelled after its payment", "corrected tax",
+          "question", "opening", "first closing after sales"}) {
         INFO(event);
         CHECK(counts[event] > 0);
     }

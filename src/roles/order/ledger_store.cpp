@@ -91,7 +91,7 @@ SalesPart reduced_for(const ReadSales& wanted, SalesPart part, std::size_t day) 
     if (!wanted.scope.by_book && (wanted.by.empty() || wanted.by == "day"))
         part.day = static_cast<std::uint32_t>(day);
     if (wanted.by != "country" && !wanted.with_country) part.country.clear();
-    if (wanted.by != "method") part.method.clear();
+    if (wanted.by != "method" && wanted.by != "gift-cards") part.method.clear();
     if (!wanted.by.empty()) return part;
     part.currency.clear();
     part.test = false;
@@ -292,7 +292,7 @@ void LedgerStore::File::post_money(const shop::Entry& entry) {
         posted.postings.push_back({std::move(posting)});
     if (posted.postings.empty()) return;
     posted.type = entry.type;
-    insert(posted, {SalesParts(), SalesParts()});
+    insert(posted, {card_sales(entry, ""), SalesParts()});
 }
 
 void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
@@ -312,6 +312,8 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
     sales[1] = sales_of(before, entry, after, true);
     for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2)
         post_refunds(sales, kind, before, entry, after);
+    if (auto& by_rate = sales[0])
+        std::ranges::move(card_sales(entry, after.currency), std::back_inserter(*by_rate));
     insert(posted, std::move(sales));
 }
 
@@ -506,7 +508,9 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
     SalesPage page;
     std::size_t day = 0;
     const bool has_pages = scope.by_book && !wanted.by.empty();
+    const bool of_cards = wanted.by == "gift-cards";
     const auto take = [&](SalesPart part) {
+        if ((part.item == gift_cards_item) != of_cards) return true;
         if (part.item >= wanted.first && (!page.next || part.item < *page.next))
             total.add(reduced_for(wanted, std::move(part), day));
         if (!has_pages || total.size() <= SalesSum::parts_max) return true;

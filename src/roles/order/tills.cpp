@@ -1,5 +1,7 @@
 #include "roles/order/tills.hpp"
 
+#include <bookstore/base/text.hpp>
+
 #include "roles/order/till_taxes.hpp"
 
 namespace bookstore::roles::order {
@@ -18,8 +20,18 @@ Till find_till(LedgerTables& tables, const std::string& name) {
     return tables.find<Till>("SELECT value FROM tills WHERE name = ?", name).value_or(Till{name});
 }
 
+/// A new name that differs from a till's only in capitals means that till. The till `main` always exists.
+Till till_meant(LedgerTables& tables, const std::string& name) {
+    const auto found = tables.find<Till>(
+        "SELECT value FROM tills WHERE lower(name) = lower(?1) ORDER BY name != ?1, name LIMIT 1", name);
+    if (found && found->name == name) return *found;
+    const std::string lower = base::lower_ascii(name);
+    return lower == shop::TillFacts::main ? find_till(tables, lower) : found.value_or(Till{name});
+}
+
 Till till_of(LedgerTables& tables, const shop::Entry& entry) {
-    return find_till(tables, entry.till ? entry.till->name : std::string(shop::TillFacts::main));
+    if (!entry.till) return find_till(tables, std::string(shop::TillFacts::main));
+    return (entry.till->level_15 ? till_meant : find_till)(tables, entry.till->name);
 }
 
 void store_till(LedgerTables& tables, const Till& till) {
@@ -53,12 +65,10 @@ void add_tenders(Till& till, const shop::Entry& entry) {
         add(entry.booking->method, pays ? &TillMethod::takings : &TillMethod::refunds,
             sign * (pays ? entry.total.value_or(0) : entry.refund));
     }
-    if (!entry.gift_cards) return;
-    for (const shop::Payment& payment : entry.gift_cards->payments)
-        add(payment.method,
-            entry.type == entry_type::gift_card_paid_out ? &TillMethod::cards_paid_out
-                                                         : &TillMethod::cards_sold,
-            (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0));
+    for (const SalesPart& cards : card_sales(entry, "")) {
+        add(cards.method, &TillMethod::cards_sold, cards.figures.takings);
+        add(cards.method, &TillMethod::cards_paid_out, cards.figures.refunds);
+    }
 }
 
 /// Stores the order's new share, and returns the change of its taxed rows for a till.
@@ -87,21 +97,49 @@ Postings without_zeros(Postings postings) {
     return postings;
 }
 
+/// A restore may have lost closings. So the numbers then go on from its time in seconds, which is its entry's
+/// number in millions.
+std::int64_t next_closing(LedgerTables& tables, const std::string& name, bool skips_lost) {
+    constexpr std::int64_t entries_per_second = 1'000'000;
+    std::int64_t next = 1, entry = 0;
+    tables.sql("SELECT closing, entry FROM closings WHERE name = ? ORDER BY 1 DESC LIMIT 1", name)
+        .each(
+            [&](const auto& row) { std::tie(next, entry) = std::pair(row.integer(0) + 1, row.integer(1)); });
+    if (skips_lost)
+        tables.sql("SELECT entry FROM restores WHERE entry > ?", entry).each([&](const auto& row) {
+            next = std::max(next, row.integer(0) / entries_per_second);
+        });
+    return next;
+}
+
+/// Whether the till's next closing is its first, and the journal has all its money.
+bool lacks_only_opening(LedgerTables& tables, const Till& till) {
+    bool has_gap = false;
+    tables.sql("SELECT 1 FROM tills_with_gap WHERE name = ?", till.name).each([&](const auto&) {
+        has_gap = true;
+    });
+    return !till.is_open && !has_gap;
+}
+
 /// Stores the closing, and begins the till's next period.
 Postings close_till(LedgerTables& tables, Till& till, const shop::Entry& entry,
                     const shop::TillFacts& facts) {
     const std::int64_t counted = facts.counted.value_or(0);
-    TillClosing made{till, 1, entry.at, entry.by, counted, facts.left.value_or(counted)};
-    tables.sql("SELECT closing FROM closings WHERE name = ? ORDER BY 1 DESC LIMIT 1", till.name)
-        .each([&](const auto& row) { made.closing = row.integer(0) + 1; });
+    const std::int64_t closing = next_closing(tables, till.name, facts.level_15);
+    TillClosing made{till, closing, entry.at, entry.by, counted, facts.left.value_or(counted)};
     if (till.is_open) made.difference = counted - till.expected;
+    if (facts.level_15) made.to_bank = counted - made.left;
+    const std::int64_t opening = lacks_only_opening(tables, till) ? counted - till.expected : 0;
     tables.sql("INSERT INTO closings VALUES(?, ?, ?, ?)", entry.number, made.name, made.closing, sealed(made))
         .run();
     till = {made.name, true, entry.at, made.left, made.left};
-    if (!made.difference) return {};
-    return without_zeros({{"assets:cash", made.left - made.expected},
-                          {"assets:transit", counted - made.left},
-                          {"expenses:cash-difference", -*made.difference}});
+    if (facts.level_15) till.last_closing = closing;
+    if (!made.difference && !facts.level_15) return {};
+    const std::int64_t difference = made.difference.value_or(0), banked = counted - made.left;
+    return without_zeros({{"assets:cash", opening + difference - banked},
+                          {"assets:transit", banked},
+                          {"equity:opening", -opening},
+                          {"expenses:cash-difference", -difference}});
 }
 
 Postings count_in_till(LedgerTables& tables, const shop::Entry& entry) {
@@ -123,6 +161,7 @@ Postings count_in_till(LedgerTables& tables, const shop::Entry& entry) {
 
 /// Notes a gap in the journal in every till, because its expected cash is no longer known.
 void note_gap(LedgerTables& tables) {
+    tables.sql("REPLACE INTO tills_with_gap SELECT name FROM tills").run();
     std::vector<Till> all;
     tables.sql("SELECT value FROM tills").each([&](const auto& row) {
         all.push_back(unsealed<Till>(row.text(0)));
@@ -202,6 +241,8 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
 }
 
 std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& entry) {
+    if (entry.type == entry_type::shop_restored)
+        tables.sql("INSERT INTO restores VALUES(?)", entry.number).run();
     if (entry.till && entry.till->after_gap) note_gap(tables);
     Postings postings;
     if (entry.type == entry_type::till_moved || entry.type == entry_type::till_closed || moves_money(entry) ||
@@ -214,8 +255,20 @@ std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& 
     return without_zeros({{"equity:opening", moved}, {"liabilities:gift-cards", -moved}});
 }
 
+std::vector<SalesPart> card_sales(const shop::Entry& entry, const std::string& currency) {
+    std::vector<SalesPart> parts;
+    if (!entry.gift_cards) return parts;
+    for (const shop::Payment& payment : entry.gift_cards->payments) {
+        SalesPart part{.item = gift_cards_item, .method = payment.method, .currency = currency};
+        (entry.type == entry_type::gift_card_paid_out ? part.figures.refunds : part.figures.takings) =
+            (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0);
+        parts.push_back(std::move(part));
+    }
+    return parts;
+}
+
 Tills read_tills(const ReadTills& wanted, LedgerTables& tables) {
-    Tills found{{find_till(tables, wanted.name.empty() ? std::string(shop::TillFacts::main) : wanted.name)}};
+    Tills found{{till_meant(tables, wanted.name.empty() ? std::string(shop::TillFacts::main) : wanted.name)}};
     if (!wanted.name.empty()) return found;
     const std::string main = found.tills.front().name;
     // Each change gives a till a new rowid, so this selects the most recently used tills.
@@ -228,6 +281,7 @@ Tills read_tills(const ReadTills& wanted, LedgerTables& tables) {
 }
 
 ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables) {
+    const std::string name = till_meant(tables, wanted.name).name;
     ClosingPage page;
     const auto add = [&](const auto& row) {
         if (page.closings.size() < ClosingPage::count_max)
@@ -238,7 +292,7 @@ ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables) {
     if (wanted.closing != 0 || wanted.entry != shop::EntryNumber{})
         tables
             .sql("SELECT value FROM closings WHERE entry = ? OR (name = ? AND closing = ?)", wanted.entry,
-                 wanted.name, wanted.closing)
+                 name, wanted.closing)
             .each(add);
     else
         tables
@@ -246,7 +300,7 @@ ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables) {
                      ? "SELECT value FROM closings WHERE name = ? AND closing < ? ORDER BY closing DESC "
                        "LIMIT ?"
                      : "SELECT value FROM closings WHERE name = ? AND closing > ? ORDER BY closing LIMIT ?",
-                 wanted.name, wanted.newest && wanted.after == 0 ? INT64_MAX : wanted.after,
+                 name, wanted.newest && wanted.after == 0 ? INT64_MAX : wanted.after,
                  ClosingPage::count_max + 1)
             .each(add);
     return page;

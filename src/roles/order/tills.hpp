@@ -4,6 +4,7 @@
 /// The money in each till and the movements of each gift card, as tables of `ledger.db` that follow from the
 /// journal. Thread and failures: as for LedgerTables.
 
+#include <bookstore/protocol/sales_figures.hpp>
 #include <bookstore/protocol/till_protocol.hpp>
 #include <bookstore/shop/ledger.hpp>
 
@@ -14,6 +15,9 @@ namespace bookstore::roles::order {
 inline constexpr const char* till_schema = R"(
     BEGIN;
     CREATE TABLE IF NOT EXISTS tills(name PRIMARY KEY, value);
+    CREATE INDEX IF NOT EXISTS tills_by_letters ON tills(lower(name));
+    CREATE TABLE IF NOT EXISTS tills_with_gap(name PRIMARY KEY) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS restores(entry INTEGER PRIMARY KEY);
     CREATE TABLE IF NOT EXISTS closings(entry INTEGER PRIMARY KEY, name, closing, value, UNIQUE(name, closing));
     CREATE TABLE IF NOT EXISTS till_shares(number INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS cards(card INTEGER PRIMARY KEY, value);
@@ -27,6 +31,11 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
 /// For any other entry, and for those of an order that a recovery has lost. Returns its postings for tills
 /// and gift cards.
 std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& entry);
+
+/// The item of a SalesPart that has money for gift cards. Only the report by gift cards shows such a part.
+inline constexpr shop::ItemId gift_cards_item{UINT64_MAX - 1};
+/// The entry's money for sold gift cards as takings, and for those that are paid out as refunds.
+std::vector<SalesPart> card_sales(const shop::Entry& entry, const std::string& currency);
 
 Tills read_tills(const ReadTills& wanted, LedgerTables& tables);
 ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables);

@@ -5,6 +5,9 @@
 namespace bookstore::shop {
 namespace {
 
+/// In the currency's smallest unit. More change than this suggests that a barcode was read as the amount.
+constexpr std::int64_t usual_change_max = 100'000;
+
 /// The lines after all discounts, or the refusal.
 PricedLines counter_lines(const Catalog& catalog, const SellAtCounter& sale) {
     for (const SaleLine& line : sale.lines) {
@@ -162,18 +165,20 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     Quote& quote = quoted->quote;
     Tendered tendered = checked_payments(catalog, sale, quote.total);
     if (auto* refusal = std::get_if<CatalogOutcome>(&tendered)) return std::move(*refusal);
+    auto& payments = std::get<Payments>(tendered);
+    CounterFacts counter{entry.by, sale.tendered};
+    if (sale.tendered) counter.change = *sale.tendered - cash_in(payments);
     NeedsConfirmation asked{.embargo = note_embargoes(catalog, quote.lines, quote.facts, day_of(sale.terms))};
     if (!asked.embargo.empty()) asked.ask(Question::embargo, sale.terms.confirmed);
+    if (counter.change > usual_change_max && catalog.rules_level() >= 15)
+        asked.ask(Question::large_amount, sale.terms.confirmed);
     const auto uses_held_card = [&](const Payment& one) { return is_card_held(catalog, one.card); };
-    if (std::ranges::any_of(std::get<Payments>(tendered), uses_held_card))
+    if (std::ranges::any_of(payments, uses_held_card))
         asked.ask(Question::restored_card, sale.terms.confirmed);
     if (!asked.questions.empty()) return asked;
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
 
-    auto& payments = std::get<Payments>(tendered);
-    CounterFacts counter{entry.by, sale.tendered};
-    if (sale.tendered) counter.change = *sale.tendered - cash_in(payments);
     // The sold cards share an entry with the idempotency key, so a recovery keeps both or neither.
     if (!sale.gift_cards.empty())
         entry.gift_cards.emplace(change_for(catalog, sale.gift_cards)).payments =
@@ -280,6 +285,9 @@ CatalogOutcome OrderDecision::void_sale(const StaffStep& handover) {
 CatalogOutcome change(Catalog& catalog, const ChangeTill& command, Entry entry) {
     if (!decides_checkouts(catalog) || catalog.rules_level() < 14) return NotReady{};
     if (record::check(command) || command.till.left > command.till.counted) return InvalidCommand{};
+    NeedsConfirmation asked;
+    if (command.is_large) asked.ask(Question::large_amount, command.terms.confirmed);
+    if (!asked.questions.empty()) return asked;
     entry.type = command.till.counted ? entry_type::till_closed : entry_type::till_moved;
     entry.till = command.till;
     entry.reason = command.reason;

@@ -1,5 +1,6 @@
 /// \file
 /// Tills and gift cards: the examples of the manual, and the limits.
+#include "roles/order/tills.hpp"
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::till_test {
@@ -49,7 +50,7 @@ struct Till : counter::Counter {
 TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never changes", "[api][till]") {
     const std::string closings = "/v1/tills/main/closings";
     send(closings, R"({"counted": 15000})").expect(201, R"({"closing": 1, "left": 15000})");
-    CHECK(posted("assets:cash") == 0);
+    CHECK(posted("assets:cash") == 15000);
     sell(5600, R"({"tendered": 10000})").expect(201, R"({"change": 4400})");
     sell(33505).expect(201);
     const std::string back = filled("/v1/orders/$/returns", sell(2125).number("/order"));
@@ -73,6 +74,182 @@ TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never chang
     shop.staff.get(closings + "/3").expect(404);
     send(closings, R"({"counted": 100, "left": 101})").expect(400);
     send("/v1/tills/" + std::string(41, 'x') + "/closings", R"({"counted": 1})").expect(400);
+}
+
+TEST_CASE_METHOD(Till, "a till's first closing posts its opening cash and its transfer", "[api][till]") {
+    const auto [sold, counted, left] =
+        GENERATE(table<int, int, int>({{10700, 25700, 15000}, {21250, 21250, 0}, {10700, 10000, 500}}));
+    sell(sold).expect(201);
+    const Answer closed =
+        send("/v1/tills/main/closings", filled(R"({"counted": $, "left": $})", counted, left))
+            .expect(201, filled(R"({"difference": null, "to_bank": $})", counted - left));
+    CHECK(posted("assets:cash") == left);
+    CHECK(posted("assets:transit") == counted - left);
+    CHECK(posted("equity:opening") == sold - counted);
+    CHECK(posted("expenses:cash-difference") == 0);
+    if (left == 0) return;
+    CHECK_THAT(shop.staff.get(closed.header("Location") + "/paper").response.body,
+               Catch::Contains(left == 500 ? "€95.00" : "€107.00"));
+}
+
+/// Gives entries straight to the tables, because the shop makes none of level 14, and has no gaps here.
+struct TillTables {
+    using Posted = std::map<std::string, std::int64_t>;
+
+    TillTables() { tables.database.execute("open", roles::order::till_schema); }
+    Posted enter(std::string_view type, const shop::TillFacts& facts) {
+        shop::Entry entry;
+        entry.number = shop::EntryNumber{++last};
+        entry.type = type;
+        entry.till = facts;
+        Posted posted;
+        for (const shop::Posting& one : roles::order::count_money(tables, entry))
+            posted[one.account] = one.amount;
+        return posted;
+    }
+    Posted close(const std::string& name, bool level_15) {
+        return enter(shop::entry_type::till_closed,
+                     {.name = name, .counted = 900, .left = 200, .level_15 = level_15});
+    }
+    std::string closings(const std::string& name) {
+        std::string found;
+        for (const roles::TillClosing& one : roles::order::read_closings({name}, tables).closings)
+            found += one.name + std::to_string(one.closing) + ' ';
+        return found;
+    }
+
+    roles::order::LedgerTables tables{":memory:"};
+    std::uint64_t last = 0;
+};
+
+TEST_CASE_METHOD(TillTables, "closings of level 14 keep their tills, numbers and postings", "[api][till]") {
+    for (const char* name : {"front", "Front", "Main"})
+        CHECK(close(name, false).empty());
+    last = 5'000'000;
+    enter(shop::entry_type::shop_restored, {.after_gap = true});
+    CHECK(close("front", false).empty());
+    for (const char* name : {"front", "FRONT", "Main", "MAIN"})
+        close(name, true);
+    CHECK(closings("front") == "front1 front2 front3 ");
+    CHECK(closings("Front") == "Front1 Front5 ");
+    CHECK(closings("Main") == "Main1 Main5 ");
+    CHECK(closings("main") == "main5 ");
+}
+
+TEST_CASE_METHOD(TillTables, "a closing after a gap posts its transfer, and no opening", "[api][till]") {
+    close("closed", true);
+    enter(shop::entry_type::till_moved, {.name = "used", .amount = 100, .level_15 = true});
+    enter(shop::entry_type::shop_restored, {.after_gap = true});
+    for (const char* name : {"closed", "used"})
+        CHECK(close(name, true) == Posted{{"assets:cash", -700}, {"assets:transit", 700}});
+    CHECK(close("new", true) ==
+          Posted{{"assets:cash", 200}, {"assets:transit", 700}, {"equity:opening", -900}});
+}
+
+const std::string asks = R"({"type": "urn:bookstored:needs-confirmation", "questions": ["large-amount"]})";
+
+TEST_CASE_METHOD(Till, "the shop asks before it books an unusual amount", "[api][till]") {
+    using Case = std::tuple<int, std::string, std::string, std::string>;
+    const std::string closings = "/v1/tills/main/closings", movements = "/v1/tills/main/movements";
+    const std::string sale = R"("lines": [{"item": 1}], "payments": [{"method": "cash"}]})";
+    const std::string card =
+        R"("gift_cards": [{"code": "PRINTED1", "amount": 500}], "payments": [{"method": "cash"}]})";
+    for (const auto& [cash, to, large, usual] : std::vector<Case>{
+             {15000, closings, R"({"counted": 30001})", R"({"counted": 30000})"},
+             {5800, closings, R"({"counted": 15801})", R"({"counted": 15800})"},
+             {5800, movements, R"({"amount": -5801})", R"({"amount": -5800})"},
+             {0, "/v1/sales", R"({"tendered": 101071, )" + sale, R"({"tendered": 101070, )" + sale},
+             {0, "/v1/sales", R"({"tendered": 100501, )" + card, R"({"tendered": 100500, )" + card}}) {
+        INFO(to << ' ' << large);
+        send(closings + "?confirm=large-amount", filled(R"({"counted": $})", cash)).expect(201);
+        const Json before = shop.staff.get("/v1/tills/main").json();
+        send(to, large).expect(409, asks);
+        CHECK(shop.staff.get("/v1/tills/main").json() == before);
+        send(to, usual).expect(201);
+        send(to + "?confirm=large-amount", large).expect(201);
+    }
+    send("/v1/tills/new/closings", R"({"counted": 1500000})").expect(201); // nothing is expected yet
+}
+
+TEST_CASE_METHOD(Till, "a repeated request gets its answer, although the drawer has changed", "[api][till]") {
+    send("/v1/tills/main/closings", R"({"counted": 90000})").expect(201);
+    for (const auto& [to, body] :
+         {std::pair("/v1/tills/main/movements", R"({"amount": -50000})"),
+          std::pair("/v1/tills/main/closings", R"({"counted": 40000, "left": 100})")}) {
+        const Client clerk = shop.staff.new_key();
+        const Json first = clerk.post(to, body).expect(201).json();
+        CHECK(clerk.post(to, body).expect(201).json() == first);
+        send(to, body).expect(409, asks);
+    }
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 100, "last_closing": 2})");
+}
+
+TEST_CASE_METHOD(Till, "without the ledger, only cash that needs no check is booked", "[api][till]") {
+    const std::string movements = "/v1/tills/main/movements";
+    shop.kill("order-0");
+    send(movements, R"({"amount": 900})").expect(201);
+    send(movements + "?confirm=large-amount", R"({"amount": -100})").expect(201);
+    const Client clerk = shop.staff.new_key();
+    clerk.post(movements, R"({"amount": -20})").expect(503);
+    send("/v1/tills/main/closings", R"({"counted": 5})").expect(503);
+    shop.restart("order-0");
+    shop.staff.repeating().get("/v1/tills/main").expect(200, R"({"expected": 800, "open": false})");
+    clerk.post(movements, R"({"amount": -20})").expect(201);
+}
+
+TEST_CASE_METHOD(Till, "capitals make no other till", "[api][till]") {
+    send("/v1/tills/Front/movements", R"({"amount": 500})").expect(201);
+    for (const char* name : {"Main", "FRONT"})
+        shop.staff.with("Bookstore-Till", name)
+            .new_key()
+            .post("/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})")
+            .expect(201);
+    shop.staff.get("/v1/tills")
+        .expect(200,
+                R"({"tills": [{"name": "Front", "expected": 1570}, {"name": "main", "expected": 1070}]})");
+    send("/v1/tills/front/movements", R"({"amount": -1570})").expect(201);
+    CHECK(send("/v1/tills/front/closings", R"({"counted": 0})").expect(201).header("Location") ==
+          "/v1/tills/Front/closings/1");
+    shop.staff.get("/v1/tills/fRONT/closings/1").expect(200, R"({"name": "Front"})");
+}
+
+TEST_CASE_METHOD(Till, "a closing after a restore gets a number that was never used", "[api][till]") {
+    std::map<std::string, std::int64_t> highest;
+    const auto close = [&](const std::string& name) {
+        const std::int64_t closing =
+            send("/v1/tills/" + name + "/closings", R"({"counted": 0})").expect(201).number("/closing");
+        CHECK(closing > highest[name]);
+        return highest[name] = closing;
+    };
+    close("main");
+    shop.back_up();
+    for (int restores = 0; restores < 3; ++restores) {
+        if (restores > 0) shop.restore();
+        const std::int64_t first = close("main");
+        CHECK(close("main") == first + 1);
+        close("newer");
+        shop.run_for(base::seconds(2));
+    }
+}
+
+TEST_CASE_METHOD(Till, "the money for gift cards has a report of its own", "[api][till]") {
+    const std::string today = base::to_iso8601(shop.now()).substr(0, 10);
+    const std::string report = "/v1/reports/sales?from=" + today + "&to=" + today + "&by=";
+    const std::string card = filled(R"({"gift_cards": [{"code": $, "amount": 2500}]})", code);
+    send("/v1/sales", merged(card, R"({"payments": [{"method": "cash"}]})")).expect(201);
+    shop.staff.get(report + "gift-cards").expect(200, R"({"rows": [{"method": "cash", "takings": 2500}]})");
+    sell(1000, card).expect(201);
+    send(filled("/v1/orders/$/undo", sell(700, card).number("/order")), "{}").expect(200);
+    send("/v1/gift-cards/1/movements", R"({"amount": -300, "method": "cash"})").expect(201);
+    issue(900, "A-PRESENT").expect(201);
+    shop.staff.get(report + "gift-cards")
+        .expect(200, R"({"rows": [{"method": "cash", "takings": 5000, "refunds": 300, "tax": 0}]})");
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 5700})");
+    for (const char* by : {"method", "day", "tax", "country", "book", "day&basis=supply"}) {
+        const Answer sales = shop.staff.get(report + by).expect(200);
+        CHECK(sales.number("/total/takings") - sales.number("/total/refunds") == 1000);
+    }
+    shop.staff.get(report + "gift-cards&basis=supply").expect(400);
 }
 
 TEST_CASE_METHOD(Till, "the tax of a closing follows the money of a changed order", "[api][till]") {

@@ -128,10 +128,10 @@ std::vector<base::WallTime> ReportDays::day_starts(const std::string& time_zone)
 
 void ReportRequest::read(http::Parameters& given) {
     read_both(given);
-    given.choice("by", by, {"day", "book", "tax", "country", "method"});
+    given.choice("by", by, {"day", "book", "tax", "country", "method", "gift-cards"});
     given.choice("basis", basis, {"money", "supply"});
-    if (basis == "supply" && by == "method")
-        given.refuse("basis", R"(must be money for "by=method": a supply has no method)");
+    if (basis == "supply" && has_methods())
+        given.refuse("basis", "must be money for \"by=" + by + "\": a supply has no method");
     std::string format = "json";
     given.choice("format", format, {"json", "csv"});
     as_csv = format == "csv";
@@ -157,7 +157,7 @@ SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> par
     SalesSum rows, lines;
     for (SalesPart& part : parts) {
         if (part.currency != report.currency) continue;
-        (request.by == "method" ? part.rate : part.method).clear();
+        (request.has_methods() ? part.rate : part.method).clear();
         if (request.by == "day") lines.add(part);
         if (std::exchange(part.test, false))
             (report.test ? *report.test : report.test.emplace()).add(part.figures);

@@ -20,13 +20,14 @@ struct ReportDays {
 };
 
 struct ReportRequest : ReportDays {
-    std::string by = "day";      ///< or book, tax, country or method
+    std::string by = "day";      ///< or book, tax, country, method or gift-cards
     std::string basis = "money"; ///< or supply
     bool as_csv = false;
     bool with_tests = false; ///< the orders of Stripe's test mode count, too
     std::string currency;    ///< empty: see make_report()
 
     void read(http::Parameters& given);
+    bool has_methods() const { return by == "method" || by == "gift-cards"; }
     SalesScope scope(const std::string& time_zone) const;
 };
 

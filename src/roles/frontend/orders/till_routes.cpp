@@ -49,12 +49,36 @@ Handling show_till(const RouteContext& context, http::Request& request, TillPath
     co_return Reply(found.tills.at(0)).with("Cache-Control", "no-store");
 }
 
+/// Whether more cash leaves than the drawer should hold, or a count differs by more than both the expected
+/// cash and 100 units of the currency.
+bool is_large_for(const Till& till, const shop::TillFacts& change, const std::string& currency) {
+    if (!change.counted) return -change.amount > till.expected;
+    std::int64_t plausible = 100;
+    for (int i = 0; i < base::decimals_of(currency); ++i)
+        plausible *= 10;
+    return till.is_open && std::abs(*change.counted - till.expected) > std::max(till.expected, plausible);
+}
+
+/// Only the ledger knows the drawer's cash, but only the catalog knows whether the request is a repetition.
+/// So the catalog asks the question. A request that cannot get the question does not wait for the ledger.
+Checking<shop::MoneyBooked> change_till(const RouteContext& context, shop::ChangeTill change,
+                                        base::TimePoint deadline) {
+    if (change.till.amount <= 0 && !has_question(change.terms.confirmed, shop::Question::large_amount)) {
+        const ReadTills one{change.till.name};
+        CO_TRY(found, co_await ask_ledger(context, method::read_tills, one, deadline));
+        change.is_large = is_large_for(found.tills.at(0), change.till, context.config.currency);
+    }
+    shop::CatalogCommand command = change;
+    co_return co_await book_money(context, std::move(command), change.terms.key,
+                                  step_deadline(context, deadline));
+}
+
 Handling move_cash(const RouteContext& context, http::Request& request, TillPath path, TillMovement moved,
-                   shop::ChangeTerms terms) {
+                   Confirmation answers, shop::ChangeTerms terms) {
     terms = keyed_terms(context.node, request, std::move(terms));
-    shop::CatalogCommand command =
-        shop::ChangeTill{{path.name, moved.amount, moved.bank}, moved.reason, terms};
-    CO_CHECK(co_await book_money(context, std::move(command), terms.key, request.deadline));
+    terms.confirmed = answers.confirmed;
+    const shop::ChangeTill change{{path.name, moved.amount, moved.bank}, moved.reason, terms};
+    CO_CHECK(co_await change_till(context, change, request.deadline));
     co_return Reply(moved, 201).with("Idempotency-Key", terms.key);
 }
 
@@ -67,19 +91,19 @@ Checking<TillClosing> find_closing(const RouteContext& context, ReadClosings wan
 }
 
 Handling close_till(const RouteContext& context, http::Request& request, TillPath path,
-                    json::NewClosing count, shop::ChangeTerms terms) {
+                    json::NewClosing count, Confirmation answers, shop::ChangeTerms terms) {
     terms = keyed_terms(context.node, request, std::move(terms));
-    shop::CatalogCommand command =
-        shop::ChangeTill{{.name = path.name, .counted = count.counted, .left = count.left}, "", terms};
-    CO_TRY(booked, co_await book_money(context, std::move(command), terms.key,
-                                       step_deadline(context, request.deadline)));
+    terms.confirmed = answers.confirmed;
+    const shop::ChangeTill change{
+        {.name = path.name, .counted = count.counted, .left = count.left}, "", terms};
+    CO_TRY(booked, co_await change_till(context, change, request.deadline));
     const ReadClosings made{.name = path.name, .entry = booked.entry};
     const auto found = co_await find_closing(context, made, request.deadline);
     if (!found)
         co_return change_failure(base::Errc::outcome_unknown, true).with("Idempotency-Key", terms.key);
     co_return Reply(*found, 201)
-        .with("Location",
-              "/v1/tills/" + http::percent_encode(path.name) + "/closings/" + std::to_string(found->closing))
+        .with("Location", "/v1/tills/" + http::percent_encode(found->name) + "/closings/" +
+                              std::to_string(found->closing))
         .with("Idempotency-Key", terms.key);
 }
 
@@ -87,7 +111,7 @@ Handling close_till(const RouteContext& context, http::Request& request, TillPat
 Checking<TillClosing> read_closing(const RouteContext& context, const http::Request& request,
                                    ReadClosings wanted) {
     if (!http::is_owner(context.config.credentials, request)) {
-        const ReadClosings next{.name = wanted.name, .closing = wanted.closing + 1};
+        const ReadClosings next{.name = wanted.name, .after = wanted.closing};
         CO_TRY(later, co_await ask_ledger(context, method::read_closings, next, request.deadline));
         if (!later.closings.empty()) co_return http::owners_only();
     }
@@ -155,7 +179,7 @@ void till_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     route(get, "/v1/tills", staff, &list_tills);
     route(get, "/v1/tills/{name}", staff, &show_till);
-    route(post, "/v1/tills/{name}/movements", {staff.access, level}, &move_cash);
+    route(post, "/v1/tills/{name}/movements", staff, &move_cash);
     route(post, "/v1/tills/{name}/closings", staff, &close_till);
     route(get, "/v1/tills/{name}/closings", owners, &list_closings);
     route(get, "/v1/tills/{name}/closings/{closing}", staff, &show_closing);
