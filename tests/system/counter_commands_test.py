@@ -114,8 +114,8 @@ class CounterCommands(unittest.TestCase):
             ('gift-cards replace 3 --code=PRINTED-2', r'50\.00'),
             ('till --move=-12.00 --reason=Windows', '-12.00'),
             ('till', r'main .*150\.00 +217\.00'), ('till main', r'217\.00'))
-        self.assertIn('the new code is',
-                      self.ctl('return 1 --money-only --refund=99.00 --method=gift_card --code=new', status=1))
+        self.assertRegex(self.ctl('return 1 --money-only --refund=99.00 --method=gift_card --code=new', status=1),
+                         'the new code is [B-HJ-LNPR-VX2-9]{16};')
         self.assertIn('Void the sale', self.ctl('paid 1 --undo', status=1))
         self.assertIn('--key', self.ctl('counter --gift-cards=new:5.00 --pay=cash --key=second', status=2))
         self.assertIn('does not have that much', self.ctl('gift-cards pay-out 2 --amount=0.01', status=1))
@@ -132,10 +132,24 @@ class CounterCommands(unittest.TestCase):
         self.assertNotRegex(self.ctl('receipt 3'), 'Loaded|with gift cards')
         sums = subprocess.run(['hledger', '-f-', 'balance', '--strict', '-2', '-N', '-Ocsv'], text=True, check=True,
                               input=self.ctl('export ledger'), capture_output=True)
-        expected = {'liabilities:gift-cards': '-68.00', 'equity:opening': '25.00', 'assets:transit': '65.00',
+        expected = {'liabilities:gift-cards': '-68.00', 'equity:opening': '-125.00', 'assets:transit': '65.00',
                     'expenses:cash-difference': '2.00', 'expenses:till': '12.00'}
         self.assertLessEqual({(account, f'{amount} EUR') for account, amount in expected.items()},
                              set(map(tuple, csv.reader(sums.stdout.splitlines()))), sums.stdout)
+
+    def test_tills_ask_about_large_amounts_and_list_their_closings_together(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        self.follow(('till front --close=150.00', '150.00'), ('till back --close=58.00', '58.00'),
+                    ('counter --gift-cards=PRINTED-1:25.00 --pay=cash --till=Main', '25.00'),
+                    ('sales --by=method', r'gift cards.*cash +0 +25\.00'), ('till', r'main .* 25\.00\n$'),
+                    ('gift-cards release', 'no gift card is held'))
+        for command in 'till Front --close=15000.00', 'till back --move=-1200.00':
+            self.assertIn('--confirm=large-amount', self.ctl(command, status=1))
+            self.ctl(command + ' --confirm=large-amount')
+        for name, expected in ('', ['back 1', 'front 1', 'front 2']), ('back', ['back 1']):
+            rows = csv.DictReader(self.ctl(f'till {name} --closings').lstrip('\ufeff').splitlines())
+            self.assertEqual(expected, [f'{row["till"]} {row["closing"]}' for row in rows])
 
     def test_the_value_of_the_stock_outlasts_the_file_that_has_it(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))

@@ -24,6 +24,7 @@ std::int64_t parse_signed_money(const std::string& option, const std::string& te
 awaitable<http::Response> post_money(Context& context, std::string path, const auto& body) {
     auto request = request_to(http::Verb::post, std::move(path), record::to_json(body));
     add_till(context, request);
+    add_confirmation(context, request);
     return send_with_key(context, std::move(request));
 }
 
@@ -35,16 +36,43 @@ int print_answer(Context& context, const http::Response& response, const std::st
 
 // ---- Tills ----
 
+std::string till_path(const std::string& name) {
+    return "/v1/tills/" + http::percent_encode(name);
+}
+
 awaitable<int> show_tills(Context& context, std::string path, int decimals) {
     if (context.options.arguments.empty()) path = "/v1/tills";
     const http::Response response = co_await fetch(context.shop, path);
-    TextTable table({{"till"}, {"last closing"}, {"opening", Align::right}, {"expected", Align::right}});
+    TextTable table({{"till"},
+                     {"last closing"},
+                     {"number", Align::right},
+                     {"opening", Align::right},
+                     {"expected", Align::right}});
     for (const roles::Till& till : context.options.arguments.empty()
                                        ? parse<roles::Tills>(response).tills
                                        : std::vector{parse<roles::Till>(response)})
         table.add({printable(till.name), till.is_open ? utc_text(till.since) : "close it once to open it",
+                   till.last_closing > 0 ? std::to_string(till.last_closing) : "",
                    amount(till.opening, decimals), amount(till.expected, decimals)});
     co_return print_answer(context, response, table.text(context.style));
+}
+
+/// Prints the closings of the named till, or of all tills, as one table.
+awaitable<int> list_closings(Context& context) {
+    std::vector<std::string> names = context.options.arguments;
+    if (names.empty()) {
+        const http::Response response = co_await fetch(context.shop, "/v1/tills");
+        const auto all = parse<roles::Tills>(response);
+        std::ranges::transform(all.tills, std::back_inserter(names), &roles::Till::name);
+    }
+    std::string csv;
+    for (const std::string& name : names) {
+        const http::Response response =
+            co_await fetch(context.shop, till_path(name) + "/closings?format=csv");
+        csv.append(response.body, csv.empty() ? 0 : response.body.find('\n') + 1);
+    }
+    print_csv(context, csv);
+    co_return 0;
 }
 
 awaitable<int> work_on_till(Context& context) {
@@ -58,15 +86,10 @@ awaitable<int> work_on_till(Context& context) {
         throw UsageError("till: allowed is one of --move with --reason and --bank, --close with --left, "
                          "--closings and --paper");
     const std::string type = paper_type(context);
-    const std::string path =
-        "/v1/tills/" + http::percent_encode(options.arguments.empty() ? "main" : options.arguments.front());
+    const std::string path = till_path(options.arguments.empty() ? "main" : options.arguments.front());
     const int decimals = co_await fetch_decimals(context.shop);
     if (actions == 0) co_return co_await show_tills(context, path, decimals);
-    if (options.has("closings")) {
-        const http::Response response = co_await fetch(context.shop, path + "/closings?format=csv");
-        print_csv(context, response.body);
-        co_return 0;
-    }
+    if (options.has("closings")) co_return co_await list_closings(context);
     if (move) {
         const roles::TillMovement moved{parse_signed_money("move", *move, decimals),
                                         options.setting("reason").value_or(""), options.has("bank")};
@@ -162,11 +185,12 @@ awaitable<int> list_gift_cards(Context& context, int decimals) {
         std::ranges::move(page.gift_cards, std::back_inserter(all.gift_cards));
         std::tie(all.outstanding, all.next) = std::tie(page.outstanding, page.next);
     }
-    TextTable table({{"card", Align::right}, {"ends in"}, {"balance", Align::right}});
-    for (const shop::GiftCard& card : all.gift_cards)
-        table.add({decimal(card.card), printable(card.last4), amount(card.balance, decimals)});
+    TextTable table({{"card", Align::right}, {"ends in"}, {"balance", Align::right}, {""}});
+    for (const shop::CardStatus& card : all.gift_cards)
+        table.add({decimal(card.card), printable(card.last4), amount(card.balance, decimals),
+                   card.held ? "held" : ""});
     table.rule();
-    table.add({"", "outstanding", amount(all.outstanding, decimals)});
+    table.add({"", "outstanding", amount(all.outstanding, decimals), ""});
     context.out << (context.json() ? record::to_json(all) + "\n" : table.text(context.style));
     co_return 0;
 }
@@ -203,8 +227,8 @@ awaitable<http::Response> send_card_action(Context& context, int decimals) {
         return post_money(
             context, path("/movements"),
             roles::json::NewCardMovement{-money(), options.setting("method").value_or("cash"), reason});
-    throw UsageError("gift-cards: allowed is import FILE, balance CODE, issue, pay-out CARD, correct CARD or "
-                     "replace CARD");
+    throw UsageError("gift-cards: allowed is import FILE, balance CODE, issue, pay-out CARD, correct CARD, "
+                     "replace CARD or release");
 }
 
 awaitable<int> work_on_cards(Context& context) {
@@ -213,11 +237,17 @@ awaitable<int> work_on_cards(Context& context) {
     if (words.empty()) co_return co_await list_gift_cards(context, decimals);
     if (words.front() == "import" && words.size() == 2)
         co_return co_await import_cards(context, words.back(), decimals);
+    if (words.front() == "release" && words.size() == 1) {
+        auto request = request_to(http::Verb::post, "/v1/gift-card-releases", "{}");
+        co_await send_with_key(context, std::move(request));
+        context.out << (context.json() ? "{}\n" : "no gift card is held now\n");
+        co_return 0;
+    }
     const http::Response response = co_await send_card_action(context, decimals);
-    const auto card = parse<shop::GiftCard>(response);
+    const auto card = parse<shop::CardStatus>(response);
     co_return print_answer(context, response,
                            "gift card " + decimal(card.card) + " has " + amount(card.balance, decimals) +
-                               "\n");
+                               (card.held ? ", and is held\n" : "\n"));
 }
 
 constexpr CommandOption till_options[] = {
@@ -226,9 +256,10 @@ constexpr CommandOption till_options[] = {
     {"bank", "", "That cash comes from the bank, or goes there."},
     {"close", "AMOUNT", "Closes the till with this count, and prints the closing."},
     {"left", "AMOUNT", "The cash that stays in the drawer: all."},
-    {"closings", "", "Lists all closings as CSV. For owners."},
+    {"closings", "", "Lists the closings as CSV; without NAME, of all tills.\nFor owners."},
     {"paper", "NUMBER", "Prints this closing again."},
     paper_format_option,
+    confirm_option,
     {"key", "K", "The same key again is the same movement or closing."},
 };
 
@@ -239,6 +270,7 @@ constexpr CommandOption gift_cards_options[] = {
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
     till_option,
+    confirm_option,
     {"key", "K", "The same key and code again are the same change."},
 };
 
@@ -256,7 +288,8 @@ std::string card_code(Context& context, const std::string& code) {
     if (context.options.has("key"))
         throw UsageError(
             "--key: allowed only if you name the card's code, because a repetition would make another");
-    constexpr std::string_view signs = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"; // omits I, O, 0 and 1
+    // Omits I, O, 0 and 1, which look alike, and A, M, Q, W, Y and Z, which move between keyboard layouts.
+    constexpr std::string_view signs = "BCDEFGHJKLNPRSTUVX23456789";
     constexpr std::size_t length = 16;
     std::random_device kernel("/dev/urandom");
     std::string made;
@@ -273,8 +306,8 @@ const Command till_command{
     .synopsis = "[NAME]",
     .summary = "Shows the cash in the tills, and closes one.",
     .details = "`till --move=-12.00 --reason=Windows` pays out of the till main, and `till --close=527.05\n"
-               "--left=150.00` closes it. A till's first closing only opens it. Amounts have all decimals.\n"
-               "Needs the admin credential when the shop has one.\n",
+               "--left=150.00` closes it. An unusual amount needs --confirm=large-amount.\n"
+               "Amounts have all decimals. Needs the admin credential when the shop has one.\n",
     .options = till_options,
     .arguments_max = 1,
     .run = &work_on_till,
@@ -287,13 +320,14 @@ const Command gift_cards_command{
     .details =
         "Without an action it lists all cards. CARD is a card's number there. `counter` sells cards.\n"
         "  balance CODE   shows a card's number and balance\n"
-        "  pay-out CARD   pays --amount of its balance out\n"
+        "  pay-out CARD   pays --amount of its balance out. A held card needs --confirm=restored-card.\n"
         "These need an owner's credential when the shop has one:\n"
         "  import FILE    adds the cards of a former system, from CSV with the columns code and balance.\n"
         "                 Known codes keep their balances, so the import can be repeated.\n"
         "  issue          makes a card of --amount as a present\n"
         "  correct CARD   adds --amount to its balance\n"
-        "  replace CARD   moves the balance of a lost card to a new code\n",
+        "  replace CARD   moves the balance of a lost card to a new code\n"
+        "  release        releases all cards that are held since a restore. Correct their balances first.\n",
     .options = gift_cards_options,
     .arguments_max = 2,
     .run = &work_on_cards,
