@@ -55,17 +55,18 @@ function tests_of<Row>(all: Report<Row>, real: Report<Row>): Report<Row> {
     return {...all, rows: rows.filter(row => names.some(name => row[name])), total: all.test ?? {takings: 0, refunds: 0, tax: 0, copies: 0}, other_currencies: undefined};
 }
 
-/** Reads the reports of a period, by payment method only if it has no `basis`. `of_tests` selects test orders. */
+/** Reads the reports of a period, by payment method and of gift cards only if it has no `basis`. `of_tests` selects test orders. */
 async function read_reports(period: Asked, options: Options, of_tests = false) {
     const read = async <Row,>(by: string) => {
         const ask = (query = '') => staff_request<Report<Row>>(report_path(period, by) + query, {...options, timeout_ms: report_ms});
         return of_tests ? tests_of(await ask('&test=true'), await ask()) : ask();
     };
-    const [days, books, rates, countries, methods] = await Promise.all([
+    const by_method = (by: string) => !period.basis && read<{method: keyof typeof t.money_methods}>(by);
+    const [days, books, rates, countries, methods, cards] = await Promise.all([
         read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
-        read<{country: string; rate: string}>('country'), !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
+        read<{country: string; rate: string}>('country'), by_method('method'), by_method('gift-cards'),
     ]);
-    return {period, days, books, rates, countries, methods};
+    return {period, days, books, rates, countries, methods, cards};
 }
 
 /** `page` has the other parameters of the address. */
@@ -151,7 +152,7 @@ function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report
     );
 }
 
-function Figures({period, days, books, rates, countries, methods}: Awaited<ReturnType<typeof read_reports>>) {
+function Figures({period, days, books, rates, countries, methods, cards}: Awaited<ReturnType<typeof read_reports>>) {
     const {takings, refunds, tax, copies} = days.total, has_rates = rates.rows.some(row => row.rate !== no_rate);
     const price = prices_in(days);
     const by_day = new Map(days.rows.map(row => [row.day, row]));
@@ -181,6 +182,7 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
                     </div>
                 </>
             )}
+            {cards && cards.rows.length > 0 && <Sums name="cards" report={cards} label={row => t.money_methods[row.method]} />}
         </>
     );
 }

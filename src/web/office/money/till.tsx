@@ -5,24 +5,29 @@ import type {Till, TillClosing} from '../../common/api';
 import {Notice} from '../../common/parts';
 import type {Options} from '../../common/request';
 import {link} from '../../common/route';
-import {decimals, price} from '../../common/settings';
+import {price} from '../../common/settings';
+import {useTicks} from '../orders/orders';
 import {Papers, read_page} from '../orders/papers';
 import {act, forget_result, useAction} from '../base/actions';
 import {parse_price} from '../base/numbers';
 import {Choice, Trouble, method_label, useFresh} from '../base/order_parts';
 import {Field, More, PageHead, Switch} from '../base/parts';
-import {ask} from '../base/questions';
+import {explainers} from '../base/questions';
 import {staff_request, till} from '../base/session';
 import {time_text} from '../base/shop';
 import {t} from '../base/texts';
-import {MoneyForm, useMoney} from './money_form';
+import {type Money, MoneyForm, useMoney} from './money_form';
 import {Download, Figure, report_ms} from './reports';
 
 const words = t.till;
-/** A closing asks first if its difference exceeds both this amount and the expected cash. */
-const plausible_difference = 100 * 10 ** decimals;
 const path_of = (name: string): string => `v1/tills/${encodeURIComponent(name)}`;
 const read_slowly = <T, >(path: string, options: Options): Promise<T> => staff_request<T>(path, {...options, timeout_ms: report_ms});
+
+explainers.push((question, {path, body}) => {
+    if (question !== 'large-amount' || !path.startsWith('v1/tills/')) return false;
+    const {counted, amount} = body as {counted?: number; amount: number};
+    return counted === undefined ? words.too_much_out(price(-amount)) : words.far_off(price(counted));
+});
 
 function Period({now}: {now: Till}): JSX.Element {
     return (
@@ -62,15 +67,14 @@ function Movement({name}: {name: string}): JSX.Element {
     );
 }
 
-function Closing({name, now}: {name: string; now?: Till}): JSX.Element {
-    const counted = useMoney('counted', words.counted, 0), [typed, setTyped] = useState(''), left = parse_price(typed);
+/** `now` was read after the count was typed. */
+function Closing({name, counted, now}: {name: string; counted: Money; now?: Till}): JSX.Element {
+    const [typed, setTyped] = useState(''), left = parse_price(typed);
     const problem = typed.trim() === '' ? undefined : left === undefined ? counted.unreadable(typed) : left > (counted.amount ?? Infinity) ? words.too_much_left : undefined;
     const difference = now?.open && counted.amount !== undefined ? counted.amount - now.expected : undefined;
     const made = useAction('till closing').result?.answer as TillClosing | undefined;
-    const send = async (): Promise<void> => {
-        const is_unlikely = difference !== undefined && Math.abs(difference) > Math.max(now!.expected, plausible_difference);
-        if (problem || (is_unlikely && !await ask([words.unlikely(price(counted.amount!), price(now!.expected))]))) return;
-        act('till closing', {name, method: 'POST', path: `${path_of(name)}/closings`, body: {counted: counted.amount, left}, expected: 'closing'});
+    const send = (): void => {
+        if (!problem) act('till closing', {name, method: 'POST', path: `${path_of(name)}/closings`, body: {counted: counted.amount, left}, expected: 'closing'});
     };
     const done = made && (
         <>
@@ -136,19 +140,25 @@ function Closings({name}: {name: string}): JSX.Element | null {
 }
 
 export function TillPage({is_owner}: {is_owner: boolean}): JSX.Element {
-    const name = till.use(), now = useFresh(`till ${name}`, options => read_slowly<Till>(path_of(name), options));
+    const name = till.use(), counted = useMoney('counted', words.counted, 0), {amount} = counted;
+    // Other devices go on selling, so each new count is compared with a new reading.
+    const answer = useFresh(`till ${name} ${amount} ${useTicks()}`, async options => ({name, amount, till: await read_slowly<Till>(path_of(name), options)}));
+    const now = answer.value?.name === name ? answer.value.till : undefined;
     const tills = useFresh('tills', options => read_slowly<{tills: Till[]}>('v1/tills', options)).value?.tills ?? [];
     useEffect(() => () => ['till movement', 'till closing'].forEach(forget_result), [name]);
     return (
         <>
-            <PageHead title={words.title(name)} hint={words.hint}><a class="button" href="?cards">{t.counter.cards}</a></PageHead>
+            <PageHead title={words.title(now?.name ?? name)} hint={words.hint}>
+                {now?.last_closing && <a class="button" href={link({till: now.name, closing: now.last_closing})}>{words.last_closing}</a>}
+                <a class="button" href="?cards">{t.counter.cards}</a>
+            </PageHead>
             <div class="till">
                 <div class="stack">
-                    <Trouble {...now} />
-                    {now.value?.name === name && <Period now={now.value} />}
+                    <Trouble {...answer} />
+                    {now && <Period now={now} />}
                     {is_owner && tills.filter(one => one.since).map(one => <Closings key={one.name} name={one.name} />)}
                 </div>
-                <div class="stack"><Closing name={name} now={now.value?.name === name ? now.value : undefined} /><Movement name={name} /><TillChoice names={tills.map(one => one.name)} /></div>
+                <div class="stack"><Closing name={name} counted={counted} now={answer.value?.amount === amount ? now : undefined} /><Movement name={name} /><TillChoice names={tills.map(one => one.name)} /></div>
             </div>
         </>
     );

@@ -70,13 +70,14 @@ function LateBooks({orders}: {orders: Order[]}) {
     );
 }
 
-/** For counting the drawer. All employees may read this one report. */
+/** For counting the drawer. All employees may read these two reports. */
 function Tenders({shop}: {shop: Shop}) {
-    const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today(), by: 'method'})}`;
+    const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today()})}&by=`;
     const answer = useFresh(`${path} ${useTicks()}`, async options => {
-        const read = (query = '') => staff_request<{rows: ({method: string} & SalesFigures)[]; test?: SalesFigures}>(path + query, options);
-        const [{rows}, with_tests] = await Promise.all([read(), shop.checkout?.test_mode ? read('&test=true') : undefined]);
-        return [...rows.map(row => ({...row, label: method_label(row.method)})), ...with_tests?.test ? [{...with_tests.test, label: t.takings.tests}] : []];
+        const read = (query: string) => staff_request<{rows: ({method: string} & SalesFigures)[]; test?: SalesFigures}>(path + query, options);
+        const [{rows}, cards, with_tests] = await Promise.all([read('method'), read('gift-cards'), shop.checkout?.test_mode ? read('method&test=true') : undefined]);
+        return [...rows.map(row => ({...row, label: method_label(row.method)})), ...cards.rows.map(row => ({...row, label: words.for_cards(method_label(row.method))})),
+            ...with_tests?.test ? [{...with_tests.test, label: t.takings.tests}] : []];
     });
     const rows = answer.value ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
