@@ -85,7 +85,9 @@ std::string csv_text(std::string_view text) {
 std::string csv_code(std::string_view text) {
     const bool is_telephone = text.starts_with('+') && files::begins_with_digit(text.substr(1)) &&
                               text.find_first_not_of("0123456789 ()./-", 1) == std::string_view::npos;
-    return is_telephone ? std::string(text) : guarded_cell(text, false);
+    const bool is_negative = text.starts_with('-') && files::begins_with_digit(text.substr(1)) &&
+                             text.find_first_not_of("0123456789.", 1) == std::string_view::npos;
+    return is_telephone || is_negative ? std::string(text) : guarded_cell(text, false);
 }
 
 std::string csv_isbn(std::string isbn) {

@@ -9,15 +9,17 @@ import {t} from './texts';
 export const address_parts = ['line1', 'line2', 'postal_code', 'city', 'state', 'country'] as const;
 export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | 'reference' | 'tax_exempt' | typeof address_parts[number];
 type Typed = Partial<Record<Part, string>>;
+type Form = Record<string, string>;
 
 const texts = t.orders.forms;
 const usual_country = currency === 'USD' ? 'US' : '';
 
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
- *  `initial` shows in the fields that the staff has not changed. `kept` stores the typed texts outside the form. */
-export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', kept?: [Typed, (next: Typed) => void]) {
-    const own = useState<Typed>({}), [typed, setTyped] = kept ?? own, offered = useShop()?.checkout;
-    const text = (part: Part) => typed[part] ?? initial[part] ?? '';
+ *  `initial` shows in the fields that the staff has not changed. `kept` stores the typed texts outside the form, by the names of the fields,
+ *  which begin with `prefix`. */
+export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', kept?: [Form, (next: Form) => void], prefix = '') {
+    const own = useState<Form>({}), [typed, setTyped] = kept ?? own, offered = useShop()?.checkout;
+    const text = (part: Part) => typed[prefix + part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
     const is_postal = (part: Part) => address_parts.some(other => other === part);
     // A reference or a tax exemption alone does not make the name required.
@@ -44,13 +46,13 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     };
     const body = () => is_empty ? undefined : members(parts);
     /** A merge patch of the edited fields, so that a colleague's correction of another one stays. */
-    const patch = () => members(parts.filter(part => part in typed), null);
+    const patch = () => members(parts.filter(part => prefix + part in typed), null);
     const land = is_country(value('country')) ? value('country') : initial.country ?? usual_country;
     const labels = {...texts.parts, ...land === 'US' && texts.parts_us};
     const shown = ends_with_postal_code(land) ? parts.flatMap((part): Part[] => part === 'postal_code' ? [] : part === 'state' ? [part, 'postal_code'] : [part]) : parts;
     const fields = (checked: boolean, locked: boolean) => (
         <div class="row person">
-            {shown.map(part => <Field key={part} name={part} label={labels[part]} value={text(part)} change={next => setTyped({...typed, [part]: next})}
+            {shown.map(part => <Field key={part} name={prefix + part} label={labels[part]} value={text(part)} change={next => setTyped({...typed, [prefix + part]: next})}
                 hint={hint(part)} problem={checked ? problem(part) : undefined} locked={locked} />)}
         </div>
     );

@@ -9,7 +9,7 @@ import {locale} from '../../common/settings';
 import {act, forget_result, useAction} from '../base/actions';
 import {Choice, OrderProblem, Trouble, delivery_label} from '../base/order_parts';
 import {Bill} from '../orders/bill';
-import {useChecked} from '../orders/order_inputs';
+import {Tick, useChecked} from '../orders/order_inputs';
 import {Card, PageHead} from '../base/parts';
 import {address_parts, usePerson} from '../base/person';
 import {LinePrice, sale_of, useQuote} from './sale';
@@ -30,8 +30,10 @@ export function NewOrderPage({offered: {deliveries, tax_by_address, discounts}}:
     const delivery = (deliveries.find(({name}) => name === form['delivery']) ?? deliveries.find(offer => offer.countries.length === 0) ?? deliveries[0])?.name ?? '';
     const countries = deliveries.filter(({name}) => name === delivery).flatMap(offer => offer.countries), is_sent = countries.length > 0;
     const home = new Intl.Locale(locale).maximize().region ?? '';
+    const has_billing = Boolean(form['billing']);
     const person = usePerson(['name', 'email', 'phone', ...is_sent ? address_parts : [], 'note'],
-        {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : 'nothing', [form, setForm]);
+        {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : has_billing ? 'name' : 'nothing', [form, setForm]);
+    const billing = usePerson(['name', 'tax_number', ...address_parts], {name: person.value('name'), country: home}, 'name', [form, setForm], 'billing_');
     const place = {country: person.country, ...tax_by_address && {state: person.value('state'), postal_code: person.value('postal_code')}};
     const terms = terms_of(form);
     const asked = {lines: lines.map(line => ({...line, wait: true})), special_order: true, delivery, ...is_sent && place, ...terms.priced};
@@ -40,11 +42,11 @@ export function NewOrderPage({offered: {deliveries, tax_by_address, discounts}}:
     const quote = can_ask ? answer.value : undefined;
     // Only lines that the page shows as waiting may wait. If another book sells out meanwhile, the shop refuses and the page quotes again.
     const awaited = quote?.lines.filter(line => line.waiting).map(line => line.item) ?? [];
-    const {checked, submit} = useChecked(is_valid && person.is_valid && terms.is_valid && answer.current, () => act(subject, {
+    const {checked, submit} = useChecked(is_valid && person.is_valid && (!has_billing || billing.is_valid) && terms.is_valid && answer.current, () => act(subject, {
         name: 'enter', method: 'POST', path: 'v1/checkouts', expected: 'order',
         body: {
             lines: lines.map(line => awaited.includes(line.item) ? {...line, wait: true} : line), ...awaited.length > 0 && {special_order: true},
-            delivery, payment: 'later', expected_total: quote!.total, customer: person.body(), ...terms.body,
+            delivery, payment: 'later', expected_total: quote!.total, customer: has_billing ? {...person.body(), billing: billing.body()} : person.body(), ...terms.body,
         },
     }));
     useEffect(() => { if (result?.answer) go(link({order: Number(result.answer['order'])}), {replace: true}); }, [result]);
@@ -60,6 +62,8 @@ export function NewOrderPage({offered: {deliveries, tax_by_address, discounts}}:
                     <Choice name="delivery" label={t.orders.facts.delivery} options={labels} value={delivery} change={name => setForm({...form, delivery: name})} locked={locked} />
                     <p class="soft small">{!is_sent && awaited.length === 0 && texts.anonymous} {texts.no_email}</p>
                     {person.fields(checked, locked)}
+                    <Tick name="billing" label={texts.billing} value={has_billing} change={on => setForm({...form, billing: on ? 'yes' : ''})} locked={locked} />
+                    {has_billing && billing.fields(checked, locked)}
                 </Card>
                 <TermsCard form={form} change={setForm} email={person.value('email')} takes_codes={discounts} locked={locked} />
                 {awaited.length > 0 && <Notice kind="warn">{texts.will_wait}</Notice>}

@@ -12,9 +12,9 @@ import {t} from '../base/texts';
 
 const words = t.terms;
 const due_days_max = 365;
-const proposed = ['discount', 'due_days', 'tax_exempt', 'reference'] as const;
+const proposed = ['discount', 'due_days', 'tax_exempt'] as const;
 type Form = Record<string, string>;
-type Name = typeof proposed[number] | 'code';
+type Name = typeof proposed[number] | 'reference' | 'code';
 
 /** `priced` holds the members for a quote request, and `body` those for a checkout request. */
 interface Terms { priced: object; body: object; problems: Partial<Record<Name, string>>; is_valid: boolean }
@@ -35,9 +35,9 @@ export function terms_of(form: Form): Terms {
     };
 }
 
-/** The terms to propose from an earlier order. A discount by amount is left out: it applied to that order only. */
+/** The terms to propose from an earlier order. Its reference and a discount by amount applied to that order only. */
 const proposal_of = ({discount, due_days, customer}: Order): Form => ({
-    discount: discount?.percent ? `${discount.percent}%` : '', due_days: String(due_days ?? ''), tax_exempt: customer?.tax_exempt ?? '', reference: customer?.reference ?? '',
+    discount: discount?.percent ? `${discount.percent}%` : '', due_days: String(due_days ?? ''), tax_exempt: customer?.tax_exempt ?? '',
 });
 
 /** Fills the fields that the staff has not edited from the last order of `email`. `form.proposal` records the filled-in texts. */

@@ -10,9 +10,11 @@ import {Trouble, sums_text} from '../base/order_parts';
 import {Search} from '../orders/orders';
 import {More, PageHead} from '../base/parts';
 import {usePlace, useSteps} from '../base/place';
-import {staff_request} from '../base/session';
+import {price_text} from '../base/numbers';
+import {persist, staff_request} from '../base/session';
 import {day_text} from '../base/shop';
 import {PeriodChoice, is_valid, usual_periods} from './takings';
+import {csv_name, save_csv} from '../uploads/csv';
 import {t} from '../base/texts';
 
 type ListedInvoice = operations['listInvoices']['responses'][200]['content']['application/json']['invoices'][number];
@@ -33,6 +35,17 @@ function Row({paper}: {paper: ListedInvoice}) {
             <p class="sum number">{prices_in(paper)(total)}</p>
         </li>
     );
+}
+
+/** The columns of `bookstorectl export invoices`, with one row for each rate. */
+async function download(period: Record<string, string>) {
+    const path = `v1/invoices?${new URLSearchParams({...period, limit: String(Number.MAX_SAFE_INTEGER)})}`;
+    const {items} = await persist(() => read_list<ListedInvoice>('invoices', path, {}, staff_request));
+    const rows = items.flatMap(({number, day, order, corrects = '', billing, country, tax, total, currency, decimals}) =>
+        (tax.length > 0 ? tax : [{rate: '', net: total, amount: 0, gross: total}]).map(({rate, net, amount, gross}) => [
+            csv_name(number), day, order, ...[corrects, billing?.name ?? '', billing?.tax_number ?? ''].map(csv_name), country, rate,
+            ...[net, amount, gross].map(money => price_text(money, '.', decimals)), currency]));
+    save_csv(texts.file, [['number', 'date', 'order', 'corrects', 'recipient', 'tax_number', 'country', 'rate', 'net', 'tax', 'gross', 'currency'], ...rows]);
 }
 
 function InvoiceList({filter}: {filter: Record<string, string>}) {
@@ -58,7 +71,9 @@ export function InvoicesPage({query}: {query: URLSearchParams}) {
     const filter: Record<string, string> = words ? {number: words.toUpperCase()} : {...period};
     return (
         <>
-            <PageHead title={texts.title} hint={texts.hint} />
+            <PageHead title={texts.title} hint={texts.hint}>
+                {!words && <button type="button" class="button" disabled={!is_valid(period)} onClick={() => void download(filter)}>{t.worth.download}</button>}
+            </PageHead>
             <div class="stack">
                 {!words && <PeriodChoice period={period} page={{invoices: ''}} />}
                 <section class="card invoices">

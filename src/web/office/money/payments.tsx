@@ -105,7 +105,7 @@ function OpenCheckout({checkout, report}: {checkout: Checkout; report: (outcome:
     return (
         <li class="stack">
             <div>
-                <p><strong class="number">{price(checkout.total)}</strong> · {checkout.lines.map(line => `${line.quantity} × ${full_title(line)}`).join(', ')}</p>
+                <p><strong class="number">{price(checkout.due ?? checkout.total)}</strong> · {checkout.lines.map(line => `${line.quantity} × ${full_title(line)}`).join(', ')}</p>
                 {checkout.expires_at && <p class="soft small">{texts.held_until(time_text(checkout.expires_at))}</p>}
             </div>
             {stage ? (

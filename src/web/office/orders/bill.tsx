@@ -9,8 +9,20 @@ import {count_text} from '../base/numbers';
 import {sum} from '../base/order_parts';
 import {t} from '../base/texts';
 
+/** One row for the lines into which a discount has split a book. Their prices differ by a cent, and `cost` is the first. */
+function rows_of(lines: Order['lines']) {
+    const rows: (Order['lines'][number] & {amount: number})[] = [];
+    for (const line of lines) {
+        const last = rows.at(-1), amount = line.cost * line.quantity;
+        if (last?.item !== line.item || Math.abs(last.cost - line.cost) > 1) rows.push({...line, amount});
+        else Object.assign(last, {quantity: last.quantity + line.quantity, amount: last.amount + amount,
+            returned: (last.returned ?? 0) + (line.returned ?? 0), waiting: (last.waiting ?? 0) + (line.waiting ?? 0), arrives: last.arrives ?? line.arrives});
+    }
+    return rows;
+}
+
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
-    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
+    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0, due = 0} = order, price = prices_in(order), reduced = order.reduced_total;
     const added = added_tax(order, bill.added_tax), surplus = sum(order.adjustments?.map(one => one.surplus ?? 0) ?? []);
     const moved = (all: {card?: number; last4?: string; amount?: number}[] = [], sign = 1) => all.filter(one => one.card).map(one => ({...one, change: sign * one.amount!}));
     const cards = [...moved(order.status === 'cancelled' ? [] : order.gift_cards), ...moved(order.payments, -1), ...moved(order.refunds)];
@@ -20,7 +32,7 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
             <table>
                 <thead><tr><th>{t.book}</th><th class="amount">{bill.quantity}</th><th class="amount wide">{t.fields.cost}</th><th class="amount">{bill.amount}</th></tr></thead>
                 <tbody>
-                    {order.lines.map(({item, title, variant, quantity, cost, list_cost, returned = 0, waiting = 0, arrives}, at) => (
+                    {rows_of(order.lines).map(({item, title, variant, quantity, cost, amount, list_cost, returned = 0, waiting = 0, arrives}, at) => (
                         <tr key={at}>
                             <td>
                                 <bdi>{order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}</bdi>
@@ -29,8 +41,8 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                                 {returned > 0 && <p class="soft small">{(order.status === 'completed' ? bill.returned : bill.removed)(count_text(returned))}</p>}
                             </td>
                             <td class="amount">{count_text(quantity)}</td>
-                            <td class="amount wide">{price(cost)}</td>
-                            <td class="amount">{price(cost * quantity)}</td>
+                            <td class="amount wide">{amount !== cost * quantity && '≈ '}{price(cost)}</td>
+                            <td class="amount">{price(amount)}</td>
                         </tr>
                     ))}
                 </tbody>
@@ -44,7 +56,7 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                 {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
                 {surplus > 0 && row(bill.surplus, surplus)}
-                {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
+                {balance < 0 ? row(bill.owed, -balance, 'total balance') : order.order && due > 0 && row(bill.owing, due, 'total balance')}
             </dl>
             {(order.code || order.exempt) && <p class="soft small bill-terms">{[order.code && t.terms.with_code(order.code), order.exempt && t.terms.exempt].filter(Boolean).join(' · ')}</p>}
             {cards.length > 0 && (

@@ -9,7 +9,7 @@ import {prices_in} from '../../common/settings';
 import {act, forget_result, useAction} from '../base/actions';
 import {arrival_text} from '../base/fields';
 import {count_text} from '../base/numbers';
-import {FormProps, customer_actions, order_actions, undoing_of, unclear_payment} from './order_forms';
+import {FormProps, GiveBack, customer_actions, order_actions, undo_label, undoing_of, unclear_payment} from './order_forms';
 import {OrderProblem, Pills, Trouble, delivery_text, is_plain, is_waiting, method_label, sum, useFresh} from '../base/order_parts';
 import {Bill} from './bill';
 import {TaggedOrder, read_order} from './read_order';
@@ -27,7 +27,7 @@ type OrderAction = keyof typeof all_actions;
 /** An erasure may have kept the recipients of invoices. A later one can remove them. */
 function allows(order: Order, name: OrderAction) {
     if (!(name in customer_actions)) return order.actions?.includes(name);
-    return order.customer !== undefined || (name === 'erase' && Boolean(order.invoices?.length));
+    return order.customer !== undefined || (name === 'erase' && order.invoices?.some(({erased}) => !erased));
 }
 
 /** Their buttons stand above the books. */
@@ -190,7 +190,8 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) && result.problem?.type !== unclear_payment &&
                 (result.problem ? <OrderProblem problem={result.problem} />
-                    : <><Notice kind="info">{done_text(result.name as OrderAction, order)}</Notice><MovedCopies {...result.answer} /></>),
+                    : <><Notice kind="info">{done_text(result.name as OrderAction, order)}</Notice><MovedCopies {...result.answer} />
+                        {result.name === 'undo' && order.status === 'cancelled' && <GiveBack order={result.answer as unknown as Order} />}</>),
     };
 }
 
@@ -218,12 +219,12 @@ function NextOrder({order, is_main}: {order: number; is_main: boolean}) {
 }
 
 function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardProps) {
-    const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
+    const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0, due = 0} = order;
     const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
-    const labels = {...actions, undo: undoing_of(order.undoes, collected, order)?.button ?? actions.undo, ...balance < 0 && {write_off: actions.keep},
+    const labels = {...actions, undo: undo_label(order, collected), ...balance < 0 && {write_off: actions.keep},
         ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
     const main = balance < 0 ? 'refund' : order.flags?.length || order.test || order.embargo || is_waiting(order) ? undefined
-        : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : balance > 0 && !(order.due_days && order.status === 'open') ? 'pay' : 'ship';
+        : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : due > 0 && !(order.due_days && order.status === 'open') ? 'pay' : 'ship';
     const allowed = names.filter(name => allows(order, name)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
     const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);
     return (
@@ -232,7 +233,7 @@ function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardP
                 {report(names)}
                 {opened || (
                     <>
-                        {(done !== 'ship' || balance > 0) && <p>{situation(order, collected)}</p>}
+                        {(done !== 'ship' || due > 0) && <p>{situation(order, collected)}</p>}
                         <div class="buttons">{buttons(allowed.filter(name => !further.includes(name)))}<NextOrder order={order.order} is_main={!main || !allowed.includes(main)} /></div>
                     </>
                 )}

@@ -8,11 +8,11 @@ import {full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {prices_in, rate_text} from '../../common/settings';
 import type {Action} from '../base/actions';
-import {card_name, is_code, new_code, plain_code} from '../base/gift_cards';
+import {card_name, useCardCode} from '../base/gift_cards';
 import {count_text, parse_isbn, parse_price, price_text} from '../base/numbers';
 import order_routes from './order_actions.json';
 import {Choice, Confirm, is_plain, method_label, staff_methods, sum} from '../base/order_parts';
-import {CopiesLine, copies_within, useChecked} from './order_inputs';
+import {CopiesLine, Tick, TickProps, copies_within, useChecked} from './order_inputs';
 import {Field} from '../base/parts';
 import {address_parts, usePerson} from '../base/person';
 import {Change, staff_request} from '../base/session';
@@ -36,6 +36,9 @@ export const unclear_payment = 'urn:bookstored:unclear-payment';
 const texts = t.orders.forms;
 
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
+
+interface Money { method?: string; amount?: number }
+const money_text = (order: Order, all: Money[]) => all.map(({method = '', amount = 0}) => `${method_label(method)} ${prices_in(order)(amount)}`).join(', ');
 const way_back = (order: Order) => order.payment_id ? texts.back_to_card : order.payments?.some(({card}) => card) ? texts.back_to_gift_card : texts.back_by_hand;
 
 /** Adds to each line a label and its `name` for requests: the item, or the line number if any item has several lines. */
@@ -59,17 +62,6 @@ function useAmount({decimals}: Order, suggested: number) {
     const usual = suggested > 0 ? price_text(suggested, undefined, decimals) : '', value = typed ?? usual, change = (text: string) => setTyped(text === usual ? undefined : text);
     const amount = parse_price(value.trim() || '0', decimals);
     return {amount, is_typed: typed !== undefined, field: {value, change, inputMode: 'decimal' as const}, unreadable: t.bad_price(value.trim(), price_text(1250, undefined, decimals))};
-}
-
-interface TickProps { value: boolean; change: (value: boolean) => void; locked: boolean }
-
-function Tick({name, label, hint, value, change, locked}: TickProps & {name: string; label: string; hint?: string}) {
-    return (
-        <label class="option">
-            <input type="checkbox" name={name} checked={value} disabled={locked} onChange={event => change(event.currentTarget.checked)} />
-            <span>{label}<span class="soft small"> {hint}</span></span>
-        </label>
-    );
 }
 
 const Restock = (props: TickProps) => <Tick name="restock" label={texts.restock} hint={texts.restock_hint} {...props} />;
@@ -101,16 +93,16 @@ function Pay({order, shop, collected, refusal, send, ...rest}: FormProps) {
         document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
         document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
     }, [asks, rest.locked]);
-    const [code, setCode] = useState(''), by_card = method === 'gift_card';
+    const card = useCardCode('pays'), by_card = method === 'gift_card';
     // A gift card pays what it can, unless the staff has typed an amount.
-    const money = by_card ? {amount: is_typed ? amount : undefined, code: plain_code(code)} : {amount, date};
-    const {checked, submit} = useChecked(Boolean(amount) && (!by_card || is_code(code)), () => send({...money, method, ...purpose && {for_returns: purpose === 'returns'}}));
+    const money = () => by_card ? {amount: is_typed ? amount : undefined, ...card.members()} : {amount, date};
+    const {checked, submit} = useChecked(Boolean(amount) && (!by_card || card.is_valid), () => send({...money(), method, ...purpose && {for_returns: purpose === 'returns'}}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} blocked={asks && !purpose} submit={submit}>
             <Choice name="method" label={t.orders.facts.payment} options={{...methods, gift_card: method_label('gift_card')}} value={method} change={setMethod} locked={rest.locked} />
-            {by_card && <Field name="code" data-scanner label={t.counter.card_code} value={code} change={setCode} problem={checked && !is_code(code) ? t.counter.bad_code : undefined} locked={rest.locked} />}
+            {by_card && card.field(checked, rest.locked)}
             <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />
             <div class="labelled" hidden={by_card}>
@@ -148,11 +140,11 @@ function useTracking(order: Order, locked: boolean, send: (tracking: string) => 
 }
 
 function Ship({order, collected, send, ...rest}: FormProps) {
-    const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
+    const {due = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
             {order.due_days ? !order.invoices?.length && <p class="soft">{t.terms.invoice_follows}</p>
-                : balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
+                : due > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(due))}</Notice>}
             {!collected && field}
         </Confirm>
     );
@@ -181,25 +173,24 @@ function Cancel({order, send, ...rest}: FormProps) {
 
 /** The money that the order still has by each method, beginning with the last payment. */
 function refundable_tenders(order: Order) {
-    const {payments = [], refunds = []} = order, methods = new Set(payments.map(({method = ''}) => method).reverse());
-    const by = (method: string, list: {method?: string; amount?: number}[]) => sum(list.map(one => one.method === method ? one.amount ?? 0 : 0));
-    return [...methods].map(method => ({method, amount: by(method, payments) - by(method, refunds)})).filter(({amount}) => amount > 0)
-        .map(({method, amount}) => `${method_label(method)} ${prices_in(order)(amount)}`).join(', ');
+    const {payments = [], refunded_to = []} = order, methods = new Set(payments.map(({method}) => method).reverse());
+    const by = (method: string | undefined, list: Money[]) => sum(list.map(one => one.method === method ? one.amount ?? 0 : 0));
+    return money_text(order, [...methods].map(method => ({method, amount: by(method, payments) - by(method, refunded_to)})).filter(({amount}) => amount > 0));
 }
 
 /** The way in which money goes back. For a sale with several tenders, the staff must choose. */
 function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
     const [method, setMethod] = useState(is_mixed ? undefined : '');
-    const [code, setCode] = useState(''), is_credit = method === 'gift_card', is_bad = is_credit && code.trim() !== '' && !is_code(code);
+    const card = useCardCode('gets'), is_credit = method === 'gift_card';
     return {
         /** Call `members` once for each request: for store credit without a code, each call generates a new code. */
-        members: () => ({method: method || undefined, ...is_credit && {code: plain_code(code) || new_code()}}),
-        is_chosen: method !== undefined && !is_bad, hint: is_credit ? texts.credit_hint : method ? texts.back_by_hand : way_back(order),
+        members: () => ({method: method || undefined, ...is_credit && card.members()}),
+        is_chosen: method !== undefined && (!is_credit || card.is_valid), hint: is_credit ? texts.credit_hint : method ? texts.back_by_hand : way_back(order),
         field: (checked: boolean, locked: boolean) => !is_plain(order) && !order.test && (
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered, gift_card: texts.store_credit}} value={method ?? 'none'} change={setMethod} locked={locked} />
-                {is_credit && <Field name="code" data-scanner label={t.counter.card_code} hint={t.counter.new_code} value={code} change={setCode} problem={checked && is_bad ? t.counter.bad_code : undefined} locked={locked} />}
+                {is_credit && card.field(checked, locked)}
                 {paid.length > 1 && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
                 {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
             </>
@@ -325,65 +316,65 @@ function CorrectTaxClass({order, shop, send, ...rest}: FormProps) {
     );
 }
 
-function UndoRefund({order, send, ...rest}: FormProps) {
-    const price = prices_in(order), own = (order.refunds ?? []).filter(({method}) => method && method !== 'stripe');
-    const [id, choose] = useState(own.at(-1)?.id ?? '');
-    const options = Object.fromEntries(own.map(refund => [refund.id, [price(refund.amount), refund.method && method_label(refund.method)].filter(Boolean).join(' · ')]));
+function UndoRefund({order, ids = order.undoable_refunds ?? [], send, ...rest}: FormProps & {ids?: string[]}) {
+    const price = prices_in(order), [id, choose] = useState(ids.at(-1) ?? '');
+    const options = Object.fromEntries((order.refunds ?? []).filter(one => ids.includes(one.id)).map(one => [one.id, `${price(one.amount)} · ${method_label(one.method!)}`]));
+    const submit = () => send(undefined, 'order', '', {name: 'undo_refund', method: 'DELETE', path: `v1/orders/${order.order}/refunds/${encodeURIComponent(id)}`});
     return (
-        <Confirm {...rest} dangerous title={texts.undo_refund} button={texts.undo_button} blocked={!(id in options)} submit={() => send(undefined, 'order', encodeURIComponent(id))}>
+        <Confirm {...rest} dangerous title={texts.undo_refund} button={texts.undo_button} blocked={!(id in options)} submit={submit}>
             <Choice name="refund" label={texts.refund} options={options} value={id} change={choose} locked={rest.locked} />
-            <p>{texts.undo_hint}</p>
+            <p>{texts.undo_hint} {texts.undo_refund_hint}</p>
         </Confirm>
     );
 }
+
+/** The refunds that go back with the last step, and are therefore not offered alone. */
+const refunds_in_step = ({refunds = [], undoable_refunds = []}: Order) =>
+    refunds.filter(({id, method}) => method && method !== 'stripe' && !undoable_refunds.includes(id)).map(({id}) => id);
 
 /** The texts for the undoing of a step, as the shop names it. */
 export const undoing_of = (step: string | undefined, collected: boolean, {at_counter}: Order) =>
     (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step !== 'shipment' ? step ?? '' : at_counter ? 'sale' : collected ? 'hand_over' : step];
 
-/** The order's total lacks the gift cards that its sale sold, so the page names all money to give back. */
-function VoidedCards({order}: {order: Order}) {
-    const price = prices_in(order), paid = [...order.payments ?? [], ...order.gift_card_payments ?? []].filter(({card}) => !card);
-    const by_method = [...new Set(paid.map(({method}) => method))].map(method =>
-        `${method_label(method ?? '')} ${price(sum(paid.map(one => one.method === method ? one.amount ?? 0 : 0)))}`);
-    return (
-        <Notice kind="warn">
-            <p><strong>{texts.void_give_back(by_method.join(', '))}</strong></p>
-            {order.gift_cards?.map(card => <p key={card.card}>{texts.void_card(card_name(card), price(card.amount))}</p>)}
-        </Notice>
-    );
-}
+/** To the staff, a price that was lowered for a refund is that refund. */
+export const undo_label = (order: Order, collected: boolean) =>
+    undoing_of(order.undoes === 'adjustment' && refunds_in_step(order).length > 0 ? 'refund' : order.undoes, collected, order)?.button ?? t.orders.actions.undo;
 
-function Undo({order, collected, send, ...rest}: FormProps) {
-    const is_void = order.at_counter && order.undoes === 'shipment';
+export const GiveBack = ({order}: {order: Order}) => order.give_back && (
+    <Notice kind="warn">
+        <p><strong>{texts.give_back(money_text(order, order.give_back))}</strong></p>
+        {order.gift_cards?.map(card => <p key={card.card}>{texts.void_card(card_name(card), prices_in(order)(card.amount))}</p>)}
+    </Notice>
+);
+
+function Undo(props: FormProps) {
+    const {order, collected, refusal, send, ...rest} = props, is_void = order.at_counter && order.undoes === 'shipment';
+    // Only the refusal tells that the step's copies are gone.
+    const [is_money_only, setMoneyOnly] = useState(false), ids = refunds_in_step(order);
+    if (is_money_only) return <UndoRefund {...props} ids={ids} />;
     return (
-        <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected, order)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
+        <Confirm {...rest} dangerous title={undo_label(order, collected)} button={texts.undo_button} submit={() => send({})}>
             <p>{is_void ? texts.void_hint : `${texts.undo_hint} ${texts.undo_step}`}</p>
-            {is_void && Boolean(order.gift_cards?.length) && <VoidedCards order={order} />}
+            <GiveBack order={order} />
             {(order.undoes === 'return' || order.undoes === 'cancellation') && <p>{texts.undo_copies}</p>}
+            {refusal && ids.length > 0 && <p><button type="button" class="button" onClick={() => setMoneyOnly(true)}>{t.orders.actions.undo_refund}</button></p>}
         </Confirm>
     );
 }
 
 /** A replacement keeps its recipient, unless the staff names another. */
-function Invoice({order: {customer, lines, tax = []}, shop: {checkout}, replace = false, send, ...rest}: FormProps & {replace?: boolean}) {
+function Invoice({order: {customer, lines, tax = []}, replace = false, send, ...rest}: FormProps & {replace?: boolean}) {
     const [has_recipient, setRecipient] = useState(!replace), known = customer?.billing ?? customer;
     const person = usePerson(['name', 'tax_number', ...address_parts], {name: known?.name, tax_number: customer?.billing?.tax_number, ...known?.address}, customer || replace ? 'name' : 'nothing');
     const {checked, submit} = useChecked(!has_recipient || person.is_valid, () => send({billing: has_recipient ? person.body() : undefined, ...replace && {replace}}, 'number'));
-    const lacking = !checkout?.seller?.length ? 'details' : !checkout.tax_number && !checkout.prices ? 'tax' : undefined;
     // Untaxed shipping alone needs no reason.
     const lacks_reason = tax.some(({rate, note}) => Number(rate) === 0 && !note && lines.some(line => (line.tax_rate ?? rate) === rate));
     return (
-        <Confirm {...rest} title={replace ? t.orders.actions.replace_invoice : texts.invoice} button={replace ? t.orders.actions.replace_invoice : texts.invoice_button}
-            blocked={Boolean(lacking)} submit={submit}>
-            {lacking ? <Notice kind="bad"><p>{texts.invoice_lacks[lacking]} <a href={`?settings=${lacking}`}>{t.settings_links.title}</a></p></Notice> : (
-                <>
-                    <p class="soft">{replace ? texts.replace_hint : texts.invoice_hint}</p>
-                    {lacks_reason && <Notice kind="warn">{texts.no_tax_note}</Notice>}
-                    {replace && <Tick name="recipient" label={texts.other_recipient} value={has_recipient} change={setRecipient} locked={rest.locked} />}
-                    {has_recipient && person.fields(checked, rest.locked)}
-                </>
-            )}
+        <Confirm {...rest} title={replace ? t.orders.actions.replace_invoice : texts.invoice} button={replace ? t.orders.actions.replace_invoice : texts.invoice_button} submit={submit}>
+            <p class="soft">{replace ? texts.replace_hint : texts.invoice_hint}</p>
+            {lacks_reason && <Notice kind="warn">{texts.no_tax_note}</Notice>}
+            {replace && <Tick name="recipient" label={texts.other_recipient} value={has_recipient} change={setRecipient} locked={rest.locked} />}
+            {has_recipient && person.fields(checked, rest.locked)}
         </Confirm>
     );
 }

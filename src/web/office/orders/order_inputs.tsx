@@ -11,6 +11,17 @@ export function useChecked(is_valid: boolean, send: () => void) {
     return {checked: failures > 0, submit: () => is_valid ? send() : setFailures(failures + 1)};
 }
 
+export interface TickProps { value: boolean; change: (value: boolean) => void; locked: boolean }
+
+export function Tick({name, label, hint, value, change, locked}: TickProps & {name: string; label: string; hint?: string}) {
+    return (
+        <label class="option">
+            <input type="checkbox" name={name} checked={value} disabled={locked} onChange={event => change(event.currentTarget.checked)} />
+            <span>{label}<span class="soft small"> {hint}</span></span>
+        </label>
+    );
+}
+
 /** Undefined unless the text is a number of copies up to `most`. */
 export function copies_within(most: number, typed = '0') {
     const count = parse_copies(typed.trim() || '0');

@@ -41,9 +41,9 @@ const tabs = {
 } satisfies Record<string, Filter>;
 export type Tab = keyof typeof tabs;
 const tab_names = Object.keys(tabs) as Tab[];
-/** These show the balance of each order in place of its total. */
-const debt_tabs: Tab[] = ['overdue', 'owed'];
-export const debt_of = ({balance = 0}: Order) => Math.abs(balance);
+/** These show what the customer or the shop owes, in place of the total. */
+const debt_tabs: Tab[] = ['unpaid', 'overdue', 'owed'];
+export const debt_of = ({due, balance = 0}: Order) => due ?? Math.max(-balance, 0);
 export const offered_tabs = ({checkout}: Shop) => tab_names.filter(name => name !== 'tests' || checkout?.test_mode);
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};

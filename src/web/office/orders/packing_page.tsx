@@ -65,7 +65,7 @@ function LeftOut({order, shop}: {order: Order; shop: Shop}) {
 function Steps({groups, shop, locked}: {groups: [Step, Order[]][]; shop: Shop; locked: boolean}) {
     const [asked, ask] = useState<[Step, Order[]]>(), has_parcels = groups.some(([step]) => step === 'ship');
     if (asked) {
-        const [step, orders] = asked, unpaid = step === 'ship' ? orders.filter(({balance = 0, due_days}) => balance > 0 && !due_days) : [];
+        const [step, orders] = asked, unpaid = step === 'ship' ? orders.filter(({due, due_days}) => due && !due_days) : [];
         return (
             <Confirm title={words[step].button(orders.length)} button={t.orders.forms[`${step}_button`]} locked={false} close={() => ask(undefined)}
                 submit={() => { ask(undefined); scrollTo(0, 0); void mark(step, numbers_of(orders)); }}>
