@@ -8,7 +8,7 @@ from office import isbn
 
 ADDRESS = {'line1': 'Ring 1', 'postal_code': '53111', 'city': 'Bonn', 'country': 'DE'}
 # These members tell of the order's past, and not of its state.
-HISTORY = ('version', 'undoes', 'actions', 'changed_at', 'updated_at')
+HISTORY = ('version', 'undoes', 'actions', 'undoable_refunds', 'changed_at', 'updated_at')
 
 
 class Undo(counter_test.AtTheCounter):
@@ -100,8 +100,33 @@ class Undo(counter_test.AtTheCounter):
     def test_a_debt_that_is_paid_back(self):
         number = self.place(2650, steps=['shipment'])
         self.ask('POST', f'/v1/orders/{number}/returns', {'lines': [{'item': self.map}], 'refund': 'later'})
-        for undo in 'Undo the last refund', 'Undo a refund':
-            self.check(number, 'Refund money', undo=undo)
+        self.check(number, 'Refund money', undo='Undo the last refund')
+
+    def test_a_refund_whose_copy_is_sold_again_is_owed(self):
+        number, office = self.place(2650, steps=['shipment']), self.office
+        office.open(f'/office?order={number}')
+        self.act('Take a return', **{f'copies-{self.map}': '1'})
+        self.assertNotIn('Undo a refund', office.find('.order').text)
+        self.ask('POST', '/v1/sales', {'lines': [{'item': self.map, 'quantity': 10}], 'payments': [{'method': 'cash'}]})
+        office.click('.next-step button:not([aria-disabled=true])', 'Undo the return')
+        office.click(CONFIRM)
+        office.click('.action button', 'Undo a refund')
+        office.click('.action:has([name=refund]) .main:not([aria-disabled=true])')
+        office.find('.bill .balance', 'The shop owes\n€11.90')
+
+    def test_store_credit_needs_a_choice_and_no_book(self):
+        number, office = self.place(2650, steps=['shipment']), self.office
+        office.open(f'/office?order={number}&action=return')
+        office.fill(**{f'copies-{self.map}': '1'})
+        office.click('[name=method][value=gift_card]')
+        office.click('[name=code]')
+        office.scan(isbn(7))
+        office.find('[role=alert]', 'That scan was a book')
+        office.fill(code='BCDEFGHJKLNP2345')
+        office.click('[name=code-kind][value=known]')
+        office.click(CONFIRM)
+        office.find('.notice', 'There is no such gift card.')
+        self.assertEqual(0, self.ask('GET', '/v1/gift-cards')['outstanding'])
 
     def test_a_sale_at_the_counter(self):
         office, item = self.office, self.add('Scanned', isbn=isbn(1))
@@ -112,6 +137,7 @@ class Undo(counter_test.AtTheCounter):
         office.click('.notice a', 'Void the sale')
         office.click(CONFIRM)
         office.find('.notice', 'The sale is voided.')
+        office.find('.notice', 'Give the customer back: Cash')
         self.assertEqual((9, before), (self.stock(item), self.sums()))
 
 

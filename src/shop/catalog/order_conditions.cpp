@@ -33,6 +33,20 @@ bool has_refunded_surplus(const OrderView& order) {
            order.adjustments.back().surplus > 0 && order.refunded > order.received();
 }
 
+std::vector<Refund> refunds_in_undo(const OrderView& order) {
+    return obstacle_to_undo(order) ? std::vector<Refund>() : refunds_of(order, *last_step(order));
+}
+
+std::vector<std::string> undoable_refunds(const OrderView& order) {
+    const std::vector<Refund> in_step = refunds_in_undo(order);
+    std::vector<std::string> ids;
+    for (const Refund& refund : order.refunds)
+        if (!refund.method.empty() && refund.method != money_method::stripe &&
+            std::ranges::count(in_step, refund.id, &Refund::id) == 0)
+            ids.push_back(refund.id);
+    return ids;
+}
+
 std::int64_t customer_debt(const OrderView& order) {
     return std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
 }
@@ -133,12 +147,9 @@ std::vector<std::string> actions_of(const OrderView& order) {
     offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
     offer("invoice", invoice, order.invoice() == nullptr);
     offer("withdraw", withdraw, !order.withdrawn_at && !order.at_counter);
-    const auto by_staff = [](const Refund& refund) {
-        return !refund.method.empty() && refund.method != money_method::stripe;
-    };
     offer("adjust", adjust, sum_of(order.charges) > 0 && sum_of(adjustable_amounts(order)) > 0);
     offer("write_off", adjust, customer_debt(order) > 0);
-    offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
+    offer("undo_refund", undo_refund, !undoable_refunds(order).empty());
     offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
     offer("undo", OrderAction::undo);
     if (keepable_surplus(order) > 0) actions.emplace_back("write_off");

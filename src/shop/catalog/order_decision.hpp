@@ -28,6 +28,9 @@ std::int64_t keepable_surplus(const OrderView& order);
 /// Whether the last step has kept a surplus, and a refund at Stripe has then sent back more than the rest.
 bool has_refunded_surplus(const OrderView& order);
 
+/// The refunds that the action `undo` would take back now.
+std::vector<Refund> refunds_in_undo(const OrderView& order);
+
 /// The money that the customer owes, apart from lost refunds.
 std::int64_t customer_debt(const OrderView& order);
 /// `names_amount`: money that has really arrived is booked even when the order is paid, and with

@@ -78,6 +78,13 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
         after.charges = before.charges;
         after.derive();
         Purposes purposes = purposes_after(before, after, cause, returned_);
+        // The shop keeps no money by itself, so it owes the refund of returned copies again.
+        if (made.type == entry_type::refund_undone && made.reason.empty() && !after.is_cancelled() &&
+            catalog_.rules_level() >= 15) {
+            const Charges owed = kept_from_refund(before, purposes, made.refund_id.text());
+            purposes.kept = plus(purposes.kept, owed, -1);
+            after.owed = plus(owed, before.owed);
+        }
         if (split_) divide_among_methods(purposes, before, after);
         if (notes_refund) booking.spare = std::min(spare_money(before, after, purposes), booking.original);
         booking.charges = change_to(charges_by_purposes(after, purposes));
@@ -190,6 +197,7 @@ void OrderDecision::issue(Invoice paper, const Issuer& issuer, std::uint64_t bil
     paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds), is_test);
     paper.at = terms_.at;
     paper.issuer = issuer;
+    paper.issuer.asks = false; // an unconfirmed repetition may finish a sale
     paper.billing = billing;
     paper.adds_tax = catalog_.rules_level() >= 15 && !order_.added_tax.empty();
     if (order_.status != order_status::completed && catalog_.rules_level() >= 12)

@@ -141,6 +141,11 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
     if (known == order_.refunds.end()) return Refused{Reason::no_refund};
     if (known->method.empty() || known->method == money_method::stripe)
         return Refused{Reason::refund_at_stripe};
+    // A price that was lowered only for this refund rises again.
+    if (const std::vector<Refund> undone = refunds_in_undo(order_);
+        catalog_.rules_level() >= 15 && undone.size() == 1 && undone.front().id == id &&
+        last_step(order_)->kind == step_kind::adjustment)
+        return undo();
     if (auto refusal = refuse_removal({*known})) return std::move(*refusal);
     return remove_refund(*known, "");
 }

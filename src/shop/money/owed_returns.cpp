@@ -97,7 +97,7 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
         entry.type == order_disputed || (entry.tax_change && sum_of(ordered_prices(before)) > before.total);
     const bool adds_debt = !corrects && shop_debt(after) > shop_debt(before);
     const Charges none(after.charges.size());
-    Charges owed = plus(none, restores ? entry.step->owed : before.owed);
+    Charges owed = plus(none, restores ? entry.step->owed : after.owed);
     Charges unfunded = plus(none, adds_debt || settles ? missing_funds(before) : before.unfunded);
     if (entry.type == order_paid) unfunded = plus(std::move(unfunded), after.payments.back().funds, -1);
     if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);

@@ -74,6 +74,14 @@ void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::st
     }
 }
 
+Charges kept_from_refund(const OrderView& before, const Purposes& purposes, const std::string& id) {
+    const Purposes former = present_purposes(before);
+    Charges paid(purposes.kept.size());
+    for (const RefundPart& part : former.refunds)
+        if (part.refund == id && part.item != ItemId{}) paid[charge_of(part, before)] += part.amount;
+    return lesser(std::move(paid), beyond(free_kept(purposes), free_kept(former)));
+}
+
 bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, const std::string& id) {
     std::int64_t debts = 0;
     for (const RefundPart& part : purposes.refunds)
