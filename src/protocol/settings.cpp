@@ -19,6 +19,14 @@ shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now) {
             floor<seconds>(new_year.time_since_epoch() - start).count()};
 }
 
+bool needs_invoice_question(const shop::Settings& settings, const shop::Billing* recipient,
+                            shop::Questions confirmed) {
+    const bool lacks_seller =
+        settings.seller.empty() || (settings.tax_number.empty() && !settings.adds_tax());
+    const bool lacks_recipient = recipient != nullptr && (recipient->name.empty() || !recipient->address);
+    return (lacks_seller || lacks_recipient) && !has_question(confirmed, shop::Question::incomplete_invoice);
+}
+
 bool is_test_mode(const cluster::Config& config) {
     return config.stripe.secret_key.find("_test_") == 2;
 }

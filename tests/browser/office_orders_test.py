@@ -205,7 +205,10 @@ class Orders(ShopWithOrders):
         self.proxy.faults['POST'].append(lost)
         office.click(CONFIRM, 'Place the order')
         office.find('.customer-note', '<b>A gift</b>')
-        self.confirm('Make an invoice', 'The invoice is made.', name='School')
+        self.begin('Make an invoice')
+        office.fill(name='School\n')
+        office.click('dialog button', 'Yes')        # it has no address
+        office.find('.order:not(:has(.action))', 'The invoice is made.')
         self.confirm('Mark as paid', 'The customer owes\n€15.00', amount='10')
         self.confirm('Mark as paid', 'The shop owes\n€135.00', amount='150')
         self.confirm('Undo the payment', 'The customer owes\n€15.00')
@@ -291,7 +294,7 @@ class Orders(ShopWithOrders):
         self.confirm('Refund money', 'The refund is recorded.')
         self.assertEqual({'bank': 2000, 'cash': 260},
                          {refund['method']: refund['amount'] for refund in self.order(number)['refunds']})
-        self.confirm('Undo a refund', 'The shop owes')
+        self.confirm('Undo the last refund', 'The shop owes')
         self.confirm('Refund money', 'The refund is recorded.')
 
     def test_a_price_is_lowered_and_the_rest_of_a_late_payment_written_off(self) -> None:
@@ -344,9 +347,11 @@ class Orders(ShopWithOrders):
             self.checkout({item: 1}, delivery)['order'] for delivery in ('post', 'post', 'pickup', 'post', 'post')]
         for number, action in ((paid, 'payment'), (on_invoice, 'shipment'), (cancelled, 'cancellation')):
             self.staff('POST', f'/v1/orders/{number}/{action}', {})
+        self.staff('POST', f'/v1/orders/{unpaid}/payment', {'amount': 990})
         self.office.open('/office?orders')
         self.assertEqual([collected, paid, unpaid], self.listed('New', numbers))
         self.assertEqual([on_invoice, collected, unpaid], self.listed('Waiting for payment', numbers))
+        self.office.find(f'.orders li:has([href$="order={unpaid}"]) .sum', '€6.50')
         self.assertEqual([paid, collected], self.listed('To pack', numbers))
         self.assertEqual(numbers[::-1], self.listed('All', numbers))
         for words, number in ((f'#{cancelled}', cancelled), (self.order(paid)['customer']['email'].upper(), paid)):

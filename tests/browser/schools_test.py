@@ -65,6 +65,8 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         self.office.type('#scan', f'{isbn(2)}\n')
         self.office.find('.bill', 'Atlas')
         self.office.fill(name='Hill School', email='office@school.example', **fields)
+        self.office.click('[name=billing]')
+        self.office.fill(billing_line1='2 Hill Road', billing_city='Bonn', billing_country='DE')
 
     def hand_over(self) -> int:
         self.office.find('.bill .total', '€16.00')
@@ -81,11 +83,12 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         first = self.hand_over()
         self.look('school-order')
         office.click('a.button', 'Invoice 2')
-        self.paper('school-invoice', 'PO-1', 'Exempt from tax: Public school', '€16.00')
+        self.paper('school-invoice', '2 Hill Road', 'PO-1', 'Exempt from tax: Public school', '€16.00')
 
         self.enter_order()
         office.find('[role=status]', f'proposed from order {first}')
         wait_until(lambda: office.value('due_days') == '30', what='the proposal')
+        self.assertEqual('', office.value('reference'))
         office.fill(reference='PO-2')
         self.look('school-terms')
         second = self.hand_over()

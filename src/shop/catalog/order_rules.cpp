@@ -75,9 +75,9 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
     const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
     if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
         return hands_over ? CatalogOutcome(Refused{Reason::waiting}) : NotReady{};
-    if (hands_over)
-        if (NeedsConfirmation asked = questions_of_handover(command.terms); !asked.questions.empty())
-            return asked;
+    NeedsConfirmation asked = hands_over ? questions_of_handover(command.terms) : NeedsConfirmation();
+    if (command.issuer && command.issuer->asks) asked.ask(Question::incomplete_invoice, {});
+    if (!asked.questions.empty()) return asked;
     if (const std::string_view kind = kind_of_step(command); !kind.empty() && catalog_.rules_level() >= 12)
         step_ = StaffStep{std::string(kind)};
     issuer_ = command.issuer.unboxed();

@@ -53,16 +53,36 @@ std::optional<std::string> reduce_to_recipient(const shop::OrderView& order,
            record::to_json(customer->billing->name) + "}";
 }
 
-/// The tax needs the state of some addresses.
+/// The shop must deliver to a new country, and the tax needs the state of some addresses. A new place of tax
+/// replaces the invoice, after the address has changed, so the question about that invoice comes here.
 Checking<void> check_address(const RouteContext& context, const http::Request& request,
-                             const ReadOrderAnswer& found) {
+                             const ReadOrderAnswer& found, shop::Questions confirmed) {
     const auto corrected =
         found.customer ? patched_customer(*found.customer, request.body).value : std::nullopt;
     const bool is_shipped = found.order && !found.order->country.value_or("").empty();
     if (!corrected || !is_shipped || !record::has_member(request.body, "address")) co_return Checked<void>();
     const auto view = co_await context.settings.read_or_last();
-    const auto tariff = tariff_for(view->settings, "", destination_of(*corrected));
-    co_return tariff.value ? Checked<void>() : Checked<void>(http::problem(400, tariff.problem));
+    const shop::Settings& settings = view->settings;
+    const shop::OrderView& order = *found.order;
+    const shop::Destination to = destination_of(*corrected);
+    const bool moves = order.country != to.country;
+    const auto serves = [&](const shop::Delivery& line) {
+        return !line.countries.empty() && settings.find_delivery(line.name, to.country) == &line;
+    };
+    if (moves && corrected->address && std::ranges::none_of(settings.deliveries, serves))
+        co_return http::problem(400, "No delivery in the settings goes to " + to.country + ".", "not-served");
+    const auto tariff = tariff_for(settings, "", to);
+    if (!tariff.value) co_return http::problem(400, tariff.problem);
+
+    const shop::Invoice* invoice = order.invoice();
+    if (invoice == nullptr || order.is_cancelled() || (!moves && tariff.value->area == order.tax_area))
+        co_return Checked<void>();
+    CO_TRY(named, co_await context.link.ask(method::read_billing, invoice->billing, request.deadline));
+    const shop::Billing recipient = named.value_or(shop::Billing());
+    if (!needs_invoice_question(settings, &recipient, confirmed)) co_return Checked<void>();
+    shop::NeedsConfirmation asked;
+    asked.ask(shop::Question::incomplete_invoice, confirmed);
+    co_return change_response(asked, 0);
 }
 
 /// An order without an account has no country of tax but its address. So its tax changes first: after the
@@ -199,7 +219,7 @@ Checking<shop::Customer> apply_patch(const RouteContext& context, const http::Re
 }
 
 Handling correct_customer(const RouteContext& context, http::Request& request, OrderPath path,
-                          shop::ChangeTerms terms) {
+                          Confirmation answers, shop::ChangeTerms terms) {
     const ReadOrder wanted{.number = path.order, .with_customer = true};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
@@ -211,7 +231,7 @@ Handling correct_customer(const RouteContext& context, http::Request& request, O
         CO_CHECK(co_await context.levels.require(14, request.deadline));
     if (use_of_key(before, mark) == KeyUse::none) {
         CO_CHECK(check_version(request, *found));
-        CO_CHECK(co_await check_address(context, request, *found));
+        CO_CHECK(co_await check_address(context, request, *found, answers.confirmed));
         CO_CHECK(co_await tax_old_order(context, request, *found));
     }
     CO_TRY(corrected, co_await apply_patch(context, request, *found, mark));

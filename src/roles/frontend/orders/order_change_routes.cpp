@@ -88,6 +88,14 @@ Call<ReadOrderAnswer> read_with_customer(const RouteContext& context, shop::Orde
     return context.link.read({.number = order, .with_customer = true, .with_erasure = true}, deadline);
 }
 
+/// Whether `action` replaces the order's invoice, or issues it again.
+bool renews_invoice(shop::ChangeOrder::Action action, const shop::OrderView& order) {
+    using enum shop::ChangeOrder::Action;
+    const shop::StaffStep* step = shop::last_step(order);
+    return action == replace_invoice || action == correct_tax_class || (action == pay && order.lapsed) ||
+           (action == undo && step != nullptr && step->kind == shop::step_kind::cancellation);
+}
+
 /// Adds the issuer, the day and the recipient that `command` needs if it gives the order a new invoice.
 Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settings& settings,
                                  const ReadOrderAnswer& found, shop::ChangeOrder& command,
@@ -96,6 +104,12 @@ Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settin
     if (found.order && found.order->due_days > 0) command.terms.day = context.link.today(settings.time_zone);
     CO_TRY(billing, co_await corrected_billing(context, found, std::nullopt, deadline));
     command.billing = billing;
+    const shop::Invoice* former = found.order ? found.order->invoice() : nullptr;
+    if (former == nullptr || !renews_invoice(command.action, *found.order)) co_return Checked<void>();
+    const std::uint64_t id = billing != 0 ? billing : former->billing;
+    CO_TRY(named, co_await context.link.ask(method::read_billing, id, deadline));
+    const shop::Billing recipient = named.value_or(shop::Billing());
+    command.issuer->asks = needs_invoice_question(settings, &recipient, command.terms.confirmed);
     co_return Checked<void>();
 }
 
@@ -122,13 +136,15 @@ Checking<void> prepare_invoice(const RouteContext& context, const shop::Settings
                                const ReadOrderAnswer& found, shop::ChangeOrder& command,
                                std::optional<shop::Billing>& given, base::TimePoint deadline) {
     CO_CHECK(co_await add_invoice_terms(context, settings, found, command, deadline));
-    const bool replaces = command.action == shop::ChangeOrder::Action::replace_invoice && found.order &&
-                          found.order->invoice() != nullptr;
+    const bool is_first = !found.order || found.order->invoice() == nullptr;
+    const bool replaces = command.action == shop::ChangeOrder::Action::replace_invoice && !is_first;
     const shop::Customer customer = found.customer.value_or(shop::Customer());
     if (given) given = customer.with_remarks(*given);
     std::optional<shop::Billing> recipient = given;
     if (!recipient && !replaces && found.customer)
         recipient = found.erased ? customer.as_billing() : customer.with_remarks(customer.as_billing());
+    if (const shop::Billing named = recipient.value_or(shop::Billing()); is_first || (replaces && given))
+        command.issuer->asks = needs_invoice_question(settings, &named, command.terms.confirmed);
     if (recipient && !recipient->problem()) {
         CO_TRY(stored, co_await store_billing(context, command.order, *recipient, deadline));
         command.billing = stored;
