@@ -211,6 +211,40 @@ class Trade:
         self.stripe.act(self.orders[-1][2], 'refund', self.send('GET', path)['total'])
         shops.wait_until(lambda: self.send('GET', path)['refunded'])
 
+    def rare_cards(self) -> None:
+        self.send('PATCH', '/v1/settings', codes=[{'code': 'TEN', 'amount': 1000}], prices='without-tax')
+        item, cash = self.add(stock=50, cost=1030, sku='GOODS-1'), [{'method': 'cash'}]
+        card = self.send('POST', '/v1/gift-cards', code='FIRST-CODE-OF-A-CARD', amount=500)['card']
+        for code in ('SECOND-CODE', 'THIRD-CODE'):
+            self.send('POST', f'/v1/gift-cards/{card}/replacement', code=code)
+        for code in ('FIRST-CODE-OF-A-CARD', 'SECOND-CODE', 'GOODS-1'):
+            self.send('POST', '/v1/sales', gift_cards=[{'code': code, 'amount': 100}], payments=cash)
+        self.send('POST', '/v1/sales', lines=[{'item': item}], code='UNKNOWN', payments=cash)
+        self.send('POST', '/v1/sales', lines=[{'item': item}], payments=cash, tendered=5_000_000)
+        cart = {'lines': [{'item': item}], 'customer': CUSTOMER, 'delivery': 'pickup'}
+        for _ in range(2):      # the second finds the card empty
+            self.send('POST', '/v1/checkouts', **cart, payment='later', gift_card='THIRD-CODE')
+        self.send('POST', '/v1/checkouts', **cart, payment='stripe', code='TEN')
+        self.send('POST', '/v1/checkouts', **cart, payment='stripe', code='TEN', gift_card='SECOND-CODE')
+        for till in ('front', 'Front'):
+            self.send('POST', f'/v1/tills/{till}/movements', amount=-500_000)
+            self.send('POST', f'/v1/tills/{till}/closings', counted=900_000, left=0)
+
+        line = [{'item': item, 'quantity': 1}]
+        refunds: list[Step] = [('returns', {'lines': line, 'refund': 1030}), ('returns', {'lines': [], 'refund': 300}),
+                               ('adjustments', {'item': item, 'amount': -300, 'refund': {}})]
+        for refund in refunds:
+            for shipment in ([], [SHIP]):
+                path = self.order({'item': item, 'quantity': 2})
+                self.steps(path, ('payment', {'method': 'cash'}), *shipment, ('invoices', {}), refund)
+                for made in self.send('GET', path).get('refunds', []):
+                    self.send('DELETE', f'{path}/refunds/{made["id"]}')
+
+        early = [{'item': self.add(stock=9, published='2099-07-01')}]
+        self.send('POST', '/v1/orders', lines=early)
+        self.send('POST', '/v1/orders', reservation=self.send('POST', '/v1/reservations', lines=early)['reservation'])
+        self.steps(self.order(*early), ('withdrawal', {}))
+
     def run(self, level: int) -> None:
         if level >= 10:
             self.send('PATCH', '/v1/settings', seller=['A seller'], tax_number='DE123',
@@ -219,6 +253,8 @@ class Trade:
         self.rare_orders(level)
         if level >= 11:
             self.rare_queues()
+        if level >= 14:
+            self.rare_cards()
         self.at_random(level)
 
 

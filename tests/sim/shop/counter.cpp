@@ -53,7 +53,6 @@ public:
             shows(book, 200, members(R"({"/stock":$})", till_.stock[item]));
         }
         co_await check_value();
-        if (context_.scenario.upgrade) co_return;
         const SentChange cards = co_await read("/v1/gift-cards");
         shows(cards, 200, members(R"({"/outstanding":$})", -till_.accounts["liabilities:gift-cards"]));
     }
@@ -63,8 +62,7 @@ private:
     static constexpr std::int64_t note = 5'000;     ///< every customer hands it over
 
     awaitable<void> open_till() {
-        json::object settings = members(R"({"staff_payments":["bank","cash","voucher"]})");
-        if (!context_.scenario.upgrade) settings["codes"] = json::parse(R"([{"code":"School3","amount":3}])");
+        json::object settings = members(R"({"staff_payments":["bank","cash","voucher"],"codes":[{"code":"School3","amount":3}]})");
         const SentChange saved = co_await change("/v1/settings", std::move(settings), http::Verb::patch);
         shows(saved, 200);
         const SentChange card = co_await change(
@@ -78,12 +76,12 @@ private:
 
     awaitable<void> random_work() {
         const std::int64_t percent = random_number(0, 99);
-        if (percent < 20 && !context_.scenario.upgrade) return use_till_or_card();
-        if (percent < 24 && !context_.scenario.upgrade) return bill_school();
+        if (percent < 20) return use_till_or_card();
+        if (percent < 24) return bill_school();
         if (percent < 60) return sell();
         if (percent < 67) return serve_web_order();
         if (percent < 70) return give_deposit_back();
-        if (percent < 75 && !context_.scenario.upgrade) return return_copies();
+        if (percent < 75) return return_copies();
         return percent < 85 ? reorder() : receive_copies();
     }
 
@@ -367,10 +365,12 @@ private:
     awaitable<void> use_till_or_card() {
         const std::int64_t percent = random_number(0, 99);
         if (percent < 20) return top_up();
-        if (percent < 55) return pay_by_card();
-        if (percent < 70) return order_by_card();
-        if (percent < 85) return move_and_close();
-        return issue_card();
+        if (percent < 50) return pay_by_card();
+        if (percent < 62) return order_by_card();
+        if (percent < 74 || context_.scenario.upgrade) return issue_card();
+        if (percent < 88) return move_and_close();
+        if (percent < 91) return release_cards();
+        return repeat_refused_checkout();
     }
 
     std::string till_path() const { return "/v1/tills/till" + to_string(number_); }
@@ -474,15 +474,16 @@ private:
         const SentChange closed = co_await change_at_till(
             till_path() + "/closings", members(R"({"counted":$,"left":$})", counted, left));
         shows(closed, 201, members(R"({"/closing":$,"/expected":$})", ++closings_, drawer_));
-        if (closings_ > 1) till_.accounts["assets:cash"] += left - drawer_;
+        till_.accounts["assets:cash"] += left - drawer_;
         drawer_ = left;
         co_await find_drawer();
     }
 
     /// Issues a gift card as a present, gives it a new code, and pays it out in part.
     awaitable<void> issue_card() {
+        const std::uint64_t serial = keys_;
         const SentChange made = co_await change_at_till(
-            "/v1/gift-cards", members(R"({"code":"PRESENT$X$","amount":300})", number_, keys_));
+            "/v1/gift-cards", members(R"({"code":"PRESENT$X$","amount":300})", number_, serial));
         if (!shows(made, 201)) co_return;
         note_money(0, 300);
         const std::string path = "/v1/gift-cards/" + json::serialize(made.answer.at("card"));
@@ -495,6 +496,50 @@ private:
             co_await change_at_till(path + "/movements", members(R"({"amount":-200,"method":"cash"})"));
         if (shows(paid, 201)) note_money(-200, -200);
         co_await find_elsewhere(path, members(R"({"/balance":100})"));
+        if (context_.scenario.upgrade) co_return;
+
+        co_await refuse_card_sale(members(R"({"code":"PRESENT$X$"})", number_, serial), 409, "card-code");
+        co_await refuse_card_sale(members(R"({"code":"9780131103627","new":true})"), 409, "card-code");
+        co_await refuse_card_sale(members(R"({"code":"MISTYPED","new":false})"), 404, "unknown-card");
+    }
+
+    awaitable<void> refuse_card_sale(json::object card, int status, std::string type) {
+        if (context_.seen.may_forget()) co_return; // a code whose card was lost would make a new one
+        card["amount"] = 100;
+        json::object sale = members(R"({"gift_cards":[],"payments":[{"method":"cash"}]})");
+        sale["gift_cards"].as_array().emplace_back(std::move(card));
+        const SentChange refused = co_await change_at_till("/v1/sales", std::move(sale));
+        json::object wanted;
+        wanted["/type"] = "urn:bookstored:" + type;
+        shows(refused, status, wanted);
+    }
+
+    /// A card lacks what a checkout expects, and is then topped up. The same request, like an attempt that
+    /// arrives late, must not order.
+    awaitable<void> repeat_refused_checkout() {
+        if (till_.stock[item_] == 0 || context_.seen.may_forget_keys()) co_return;
+        const std::uint64_t serial = keys_;
+        const auto load = [&] {
+            return change_at_till("/v1/sales", members(R"({"gift_cards":[{"code":"LATE$X$","amount":40}],"payments":[{"method":"cash"}]})", number_, serial));
+        };
+        const SentChange sold = co_await load();
+        if (!shows(sold, 201)) co_return;
+        note_money(40, 40);
+
+        const json::object short_of_money = members(R"({"/type":"urn:bookstored:card-balance","/balance":40})");
+        const SentChange refused = co_await change("/v1/checkouts",
+            members(R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later","gift_card":"LATE$X$",)"
+                    R"("expected_gift_card":80,"customer":{"name":"A Reader","email":"reader@mail.example"}})", item_, number_, serial));
+        if (!shows(refused, 409, short_of_money)) co_return;
+        const SentChange topped_up = co_await load();
+        if (shows(topped_up, 201)) note_money(40, 40);
+        const SentChange late = co_await send(request_with_key("/v1/checkouts", refused));
+        shows(late, 409, short_of_money);
+    }
+
+    awaitable<void> release_cards() {
+        const SentChange released = co_await change("/v1/gift-card-releases", members("{}"));
+        if (shows(released, 204)) co_await find_elsewhere("/v1/gift-cards", members(R"({"/gift_cards/0/held":null})"));
     }
 
     // ---- Stock and supplies ----
@@ -523,7 +568,7 @@ private:
         if (on_order_ == 0 || one_in(context_.random, 2)) {
             const std::int64_t copies = random_number(1, 9);
             json::object line = members(R"({"item":$,"quantity":$})", item_, copies);
-            const bool names_number = !context_.scenario.upgrade && one_in(context_.random, 2);
+            const bool names_number = one_in(context_.random, 2);
             const bool is_outdated = names_number && one_in(context_.random, 3);
             if (names_number) line["on_order"] = on_order_ + (is_outdated ? 1 : 0);
             if (!is_outdated) on_order_ += copies;
@@ -548,7 +593,7 @@ private:
             body["delivery"] = true;
             on_order_ = std::max<std::int64_t>(on_order_ - copies, 0);
         }
-        if (!context_.scenario.upgrade && one_in(context_.random, 2)) {
+        if (one_in(context_.random, 2)) {
             body["changes"].at(0).as_object()["purchase_price"] = purchase_price(item_);
             has_price_ = true;
         }
@@ -580,7 +625,7 @@ private:
 
     /// An order that has lapsed is not in the clerks' notes.
     awaitable<void> check_value() {
-        if (context_.scenario.upgrade || context_.seen.may_forget() || context_.seen.clocks_jump) co_return;
+        if (context_.seen.may_forget() || context_.seen.clocks_jump) co_return;
         const SentChange report = co_await read("/v1/reports/stock");
         if (!shows(report, 200)) co_return;
         std::map<std::uint64_t, std::int64_t> copies;
@@ -651,18 +696,24 @@ private:
                                    http::Verb verb = http::Verb::post) const {
         http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
         keyed.headers.emplace_back("Idempotency-Key", sent.key);
+        if (sent.confirms) keyed.query.emplace_back("confirm", "restored-card,incomplete-invoice");
         if (!till_name_.empty()) keyed.headers.emplace_back("Bookstore-Till", till_name_);
         return keyed;
     }
 
-    awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post) {
+    /// Says yes when the shop asks about an invoice, or after a recovery about a held card.
+    awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post, bool confirms = false) {
         const SentChange wanted{.body = std::move(body),
-                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_)};
-        SentChange sent = co_await send(request_with_key(std::move(path), wanted, verb));
+                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_), .confirms = confirms};
+        SentChange sent = co_await send(request_with_key(path, wanted, verb));
         sent.body = wanted.body;
         sent.key = wanted.key;
+        sent.confirms = confirms;
         context_.seen.changes.push_back(sent);
-        co_return sent;
+        const json::value* questions = sent.answer.if_contains("questions");
+        if (questions == nullptr || confirms) co_return sent;
+        expect(questions->at(0) != "restored-card", "a card is held without a recovery");
+        co_return co_await change(std::move(path), wanted.body, verb, true);
     }
 
     awaitable<SentChange> read(std::string path) {
@@ -679,7 +730,7 @@ private:
                 if (response->status >= 500) context_.fail(wanted.path + " got " + response->body);
                 sent.returned = now();
                 sent.status = response->status;
-                sent.answer = json::parse(response->body).as_object();
+                if (!response->body.empty()) sent.answer = json::parse(response->body).as_object();
                 break;
             }
             co_await pause(retry_pause);
@@ -707,44 +758,6 @@ awaitable<void> run_clerk(ClientContext& context, std::uint64_t number, const bo
 awaitable<void> close_till(ClientContext& context) {
     Clerk clerk(context, 0);
     co_await clerk.close();
-}
-
-/// Promise 15. The clerks' notes show that each request has moved a card once.
-static void check_gift_cards(const Entries& entries, const Observations& seen) {
-    std::map<shop::CardNumber, std::int64_t> balances;
-    for (const auto& [number, entry] : entries) {
-        if (!entry.gift_cards) continue;
-        for (const shop::CardMovement& moved : entry.gift_cards->movements) {
-            require(moved.balance >= 0, entry, "overdraws a gift card");
-            require((balances[moved.card] += moved.amount) == moved.balance || seen.may_forget(), entry,
-                    "gives a gift card another balance than the sum of its movements");
-        }
-    }
-}
-
-void check_sales(const Entries& entries, const Observations& seen) {
-    check_gift_cards(entries, seen);
-    std::set<std::string> keys;
-    for (auto next = entries.begin(); next != entries.end();) {
-        const shop::Entry& placed = (next++)->second;
-        if (!is_counter_sale(placed)) continue;
-        const auto follows = [&](std::string_view type) {
-            return next != entries.end() && next->second.order == placed.order && next->second.type == type;
-        };
-        std::int64_t paid = 0;
-        for (; follows(shop::entry_type::order_paid); ++next)
-            paid += next->second.total.value_or(0);
-        require(paid == placed.total && follows(shop::entry_type::order_shipped), placed,
-                "begins a sale that is not whole");
-        require(keys.insert(placed.key).second, placed, "uses a key again");
-        const auto sent = std::ranges::find(seen.changes, placed.key, &SentChange::key);
-        require(sent != seen.changes.end() && (sent->status == 201 || seen.may_forget()), placed,
-                "belongs to no request, or follows a refusal");
-    }
-    for (const SentChange& sent : seen.changes)
-        if (sent.body.contains("tendered") && sent.status == 201 && !keys.contains(sent.key) &&
-            !seen.may_be_lost(sent.call))
-            throw sim::Failure("the sale with the key " + sent.key + " was answered, and is lost");
 }
 
 } // namespace bookstore::shopsim

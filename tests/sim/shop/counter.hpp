@@ -22,6 +22,7 @@ boost::asio::awaitable<void> run_clerk(ClientContext& context, std::uint64_t num
 boost::asio::awaitable<void> close_till(ClientContext& context);
 
 /// A sale happens whole, and once for its key. No gift card is overdrawn. Throws sim::Failure.
-void check_sales(const Entries& entries, const Observations& seen);
+/// `may_lack_level`: the shop began at the previous feature level.
+void check_sales(const Entries& entries, const Observations& seen, bool may_lack_level);
 
 } // namespace bookstore::shopsim

@@ -27,6 +27,7 @@ void check_embargoes(const Entries& entries, const Ledger& ledger, const Observa
         if (last_day(order.left(*order.states.at(id)), entry.at).empty()) continue;
         require(entry.type != order_cancelled || entry.reason != "unpaid", entry,
                 "cancels an order before its book is out");
+        require(entry.type != order_placed || entry.checkout, entry, "sells a book unasked before it is out");
         const auto request = std::ranges::find(seen.changes, entry.key, &SentChange::key);
         if (entry.type == order_shipped || entry.type == order_ready)
             require(request != seen.changes.end() && request->confirms, entry, "breaks an embargo unasked");

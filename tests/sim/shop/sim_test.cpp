@@ -37,6 +37,7 @@ std::map<std::string, std::string> exempt_routes() {
         {"frontend POST /v1/sign-ins/preview", "only names the person of a link"},
         {"frontend POST /v1/book-lookups", "only reads from a source, and stores a cover like an upload"},
         {"frontend POST /v1/gift-card-lookups", "only reads a balance"},
+        {"frontend POST /v1/sku-lookups", "only reads a book"},
         {"frontend POST /v1/csv-files", "only writes cells as CSV"},
         {"frontend POST /v1/page-previews", "only converts Markdown"},
         {"frontend POST /v1/book-files", "only converts a file; /v1/book-batches stores its books"},
@@ -82,6 +83,7 @@ Stats shops_with_counter() {
                                 "POST /v1/tills/{name}/closings",
                                 "POST /v1/order-payments",
                                 "POST /v1/gift-cards/{card}/movements",
+                                "POST /v1/gift-card-releases",
                                 "PATCH /v1/books/{id}/supply"};
         return total.upgraded == 0 || std::ranges::any_of(routes, lacks_route) ||
                std::ranges::any_of(counter_steps,

@@ -201,7 +201,7 @@ Stats Simulation::run() {
                  .recovered = seen_.catalog_recovered || seen_.orders_recovered,
                  .gaps = seen_.may_have_gap() && replica_checker_.was_restored()};
         if (stats.gaps == 0) {
-            check_sales(replica_checker_.entries(), seen_);
+            check_sales(replica_checker_.entries(), seen_, scenario_.upgrade.has_value());
             replica_checker_.audit(stripe_.get());
             stats.count_steps(replica_checker_.entries());
         }
