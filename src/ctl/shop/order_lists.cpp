@@ -164,22 +164,25 @@ std::string show_sales(const Sales& sales, const Style& style) {
     std::string others;
     for (const std::string& currency : sales.other_currencies)
         others += "There are more sales in another currency: --currency=" + printable(currency) + "\n";
-    return printable("Sales from " + sales.from + " to " + sales.to + ", in " + sales.currency) + "\n" +
+    const std::string title =
+        sales.by == "gift-cards" ? "Money for gift cards, which is no takings yet," : "Sales";
+    return printable(title + " from " + sales.from + " to " + sales.to + ", in " + sales.currency) + "\n" +
            table.text(style) + others;
 }
 
 awaitable<int> report_sales(Context& context) {
     const Options& options = context.options;
-    const std::string by = one_of(options, "by", {"day", "book", "tax", "country", "method"}).value_or("day");
+    const std::string by =
+        one_of(options, "by", {"day", "book", "tax", "country", "method", "gift-cards"}).value_or("day");
     const bool csv = asks_for_csv(context);
     const roles::json::Shop settings = co_await fetch_settings(context.shop);
-    std::string target = "/v1/reports/sales?" + report_days(context, settings) + "&by=" + by;
+    std::string target = "/v1/reports/sales?" + report_days(context, settings);
     if (const auto currency = options.setting("currency"))
         target += "&currency=" + http::percent_encode(*currency);
     if (const auto basis = one_of(options, "basis", {"money", "supply"})) target += "&basis=" + *basis;
     if (csv) target += "&format=csv";
     if (options.has("test")) target += "&test=true";
-    const http::Response response = co_await fetch(context.shop, std::move(target));
+    const http::Response response = co_await fetch(context.shop, target + "&by=" + by);
     if (context.json()) {
         context.out << response.body << "\n";
     } else if (!csv) {
@@ -187,6 +190,10 @@ awaitable<int> report_sales(Context& context) {
     } else {
         print_csv(context, response.body);
     }
+    if (context.json() || csv || by != "method") co_return 0;
+    const http::Response more = co_await fetch(context.shop, target + "&by=gift-cards");
+    if (const auto cards = parse<Sales>(more); !cards.rows.empty())
+        context.out << '\n' << show_sales(cards, context.style);
     co_return 0;
 }
 
@@ -301,7 +308,7 @@ constexpr CommandOption orders_options[] = {
 constexpr CommandOption sales_options[] = {
     {"from", "YYYY-MM-DD", "The first day: the first of the month of --to."},
     {"to", "YYYY-MM-DD", "The last day: today."},
-    {"by", "ROWS", "day, book, tax (by rate), country or method: day."},
+    {"by", "ROWS", "day, book, tax (by rate), country, method or gift-cards: day."},
     {"basis", "BASIS",
      "money, or supply: a sale counts when it is shipped, or\npaid before that. Default: money."},
     test_option,

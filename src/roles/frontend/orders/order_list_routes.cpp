@@ -153,9 +153,10 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
     // Any employee may count the drawer.
     const auto today = base::parse_day(base::local_day(node.scheduler.wall_now(), view->settings.time_zone));
     if (const ReportRequest& asked = pending.request;
-        !pending.by_owner && (asked.by != "method" || asked.first != today || asked.last != today))
+        !pending.by_owner && (!asked.has_methods() || asked.first != today || asked.last != today))
         co_return http::owners_only();
-    CO_CHECK(co_await context.levels.require(for_owners.level, call_deadline()));
+    const std::uint64_t level = pending.request.by == "gift-cards" ? 15 : for_owners.level;
+    CO_CHECK(co_await context.levels.require(level, call_deadline()));
 
     SalesSum sum;
     ReadSales wanted{pending.request.scope(view->settings.time_zone)};
