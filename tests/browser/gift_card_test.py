@@ -77,7 +77,7 @@ class GiftCards(counter_test.AtTheCounter):
         office.find('.counts', '€220.00')
         office.fill(counted='2180')
         office.click('form .main', 'Close the till')
-        office.find('.asking', '€2,180.00, but €220.00 is expected')
+        office.find('.asking', 'You have counted €2,180.00')
         office.click('.asking button', 'No')
         self.close_till('2.00', counted='218', left='150')
         self.look('till')

@@ -171,6 +171,7 @@ REFUSALS = [
     ('moveGiftCardBalance', 409, dict(body={'amount': -901, 'method': 'cash'})),
     *((name, status, arguments) for name in ('moveCash', 'closeTill', 'lookUpGiftCard', 'issueGiftCard', 'moveGiftCardBalance', 'replaceGiftCard')
       for status, arguments in ((413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)), (422, {'Idempotency-Key': 'key-of-addBook'}))),
+    ('moveCash', 409, dict(body={'amount': -10**9})), ('closeTill', 409, dict(body={'counted': 10**9})),
     ('writeCsvFile', 413, dict(body=LARGE * 32)),
     ('sellAtCounter', 409, dict(body={**BODIES['sellAtCounter'], 'expected_total': 1})),
     ('editSupply', 409, dict(id=4)),
