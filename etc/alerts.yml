@@ -98,6 +98,9 @@ groups:
       - alert: BookstoredDeadlinesPause
         expr: code:bookstored_finding:max{code="deadlines-pause"}
         annotations: *finding
+      - alert: BookstoredCardsHeld
+        expr: code:bookstored_finding:max{code="cards-held"}
+        annotations: *finding
       - alert: BookstoredCertificateExpires
         expr: code:bookstored_finding:max{code=~"certificate-expires|certificate-expired"}
         annotations: *finding

@@ -69,10 +69,9 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     });
     write();
     state.load(machine); // verifies what a process will load
-    restored.keeps_sign_ins = target.feature_level < 14;
     machine.apply(
-        first_command(machine, restored.keeps_sign_ins ? std::nullopt : std::optional(target.owner_code)));
-    restored.has_owner_link = !restored.keeps_sign_ins && !machine.staff().empty();
+        first_command(machine, target.owner_code));
+    restored.has_owner_link = !machine.staff().empty();
     state.apply(machine.take_changes(), position, machine.digest());
     state.checkpoint();
     return machine.digest();

@@ -11,7 +11,7 @@ import guide
 from grow_test import printed_by, run_all
 from guide import ALL, HOSTS, TOP, blocks_of, follow_block, on, run, wait_until
 
-RELEASE = 'd6657222'
+RELEASE = '71638cae'
 CONFIG = '/etc/bookstored/bookstored.conf'
 INIT = 'bookstorectl init shop-1 shop-2 shop-3'
 BUY = 'bookstorectl --output=json buy 1 --key=before-the-upgrade'
@@ -53,7 +53,7 @@ class Upgrade(unittest.TestCase):
         return follow_block(1, f'exec 2>&1 < <(yes)\ncd newer\n{blocks_of("Upgrade")[0]}')
 
     def assert_works(self):
-        wait_until(lambda: guide.is_whole() and feature_levels() == [14, 14], 'the new feature level')
+        wait_until(lambda: guide.is_whole() and feature_levels() == [15, 15], 'the new feature level')
         self.assertEqual(self.order, json.loads(on(2, BUY)))
         self.assertIn('total', on(1, 'bookstorectl --endpoints=shop-3:3213 buy 2'))
         self.assertIn('clean', on(1, 'bookstorectl audit --wait=60'))

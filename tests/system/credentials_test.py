@@ -102,6 +102,7 @@ ACCESS = {
                  'GET /v1/tills/{name}/closings/{closing}/paper': 'administrator',
                  'POST /v1/gift-card-lookups': 'public',
                  'GET /v1/gift-cards': 'administrator',
+                 'POST /v1/gift-card-releases': 'administrator',
                  'POST /v1/gift-cards': 'administrator',
                  'GET /v1/gift-cards/{card}': 'administrator',
                  'GET /v1/gift-cards/{card}/paper': 'administrator',

@@ -136,12 +136,12 @@ class Ce5ceac(ReleaseTest):
             self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders)
             if name == 'stopped' and (RELEASES / self.release / 'accounts.json').exists():
                 self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
-            self.assertEqual([14, 14] if self.release == 'level14' else [13, 13], levels_of(shop))
+            self.assertEqual([14, 14], levels_of(shop))
             for process in dead:
                 process.start()
             shop.wait_settled()
             self.check_shop(shop, shown, later_keys)
-            self.assertEqual([14, 14], levels_of(shop))
+            self.assertEqual([15, 15], levels_of(shop))
 
     def test_its_catalog_answers_alone(self):
         for name in ('killed', 'stopped'):

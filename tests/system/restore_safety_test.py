@@ -65,7 +65,7 @@ class RestoreSafety(unittest.TestCase):
         shop = self.shop
         destroy(shop)
         shop.config.write_text(shop.config.read_text().replace(self.url, f'http://127.0.0.1:{proxy.server_port}')
-                               + '[consensus]\nfeature-level-max = 13\n')
+                               + '[consensus]\nfeature-level-max = 14\n')
         shop.start()
         ctl(shop, 'backup', self.file)
         command = f'--endpoints={shop.frontend().address}', '--hosts=spare'

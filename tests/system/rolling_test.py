@@ -42,24 +42,24 @@ class Rolling(unittest.TestCase):
 
 class Upgrade(unittest.TestCase):
     def test_the_last_member_that_is_upgraded_raises_the_feature_level(self):
-        former = '--consensus.feature-level-max=13'
+        former = '--consensus.feature-level-max=14'
         with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
             def levels():
                 return [group['feature_level'] for group in shop.get('/v1/status').json()['groups']]
             shop.start(former)
             for role, id_ in shop.processes:
                 shop.wait_settled()
-                self.assertEqual([13, 13], levels())
+                self.assertEqual([14, 14], levels())
                 shop.bought((1, 1))
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [14, 14], what='the new feature level')
+            wait_until(lambda: levels() == [15, 15], what='the new feature level')
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 14, and this process supports 13', catalog.log_tail())
+            self.assertIn('its group uses feature level 15, and this process supports 14', catalog.log_tail())
 
 
 class PlannedStop(unittest.TestCase):

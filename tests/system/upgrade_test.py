@@ -1,7 +1,7 @@
 """Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
 An upgrade that keeps the feature level is also undone.
 
-RELEASED_BIN is the folder with the programs of that release, 0.5.0. `scripts/test --all` builds them.
+RELEASED_BIN is the folder with the programs of that release, 0.6.0. `scripts/test --all` builds them.
 """
 import itertools
 import os
@@ -43,7 +43,7 @@ class RollingUpgrade(unittest.TestCase):
         for process in shop.processes.values():
             process.programs = Path(os.environ['RELEASED_BIN'])
         shop.start()
-        self.assertEqual([13, 13], self.levels())
+        self.assertEqual([14, 14], self.levels())
         self.frontends = itertools.cycle(shop.of('frontend'))
         self.finished = {story: [] for story in STORIES}    # of checkouts
         self.stopping = threading.Event()
@@ -152,13 +152,13 @@ class RollingUpgrade(unittest.TestCase):
             for host in (1, 2):
                 self.install(host, BIN)
                 self.wait_for_trade()
-            wait_until(lambda: self.levels() == [14, 14], what='the new feature level')
+            wait_until(lambda: self.levels() == [15, 15], what='the new feature level')
         self.check_first_save()
 
     def test_an_upgrade_that_keeps_the_feature_level_can_be_undone(self):
         with self.trading():
             for programs, host in itertools.product((BIN, Path(os.environ['RELEASED_BIN'])), range(3)):
-                self.install(host, programs, '--consensus.feature-level-max=13')
+                self.install(host, programs, '--consensus.feature-level-max=14')
                 self.wait_for_trade()
 
     def check_first_save(self) -> None:

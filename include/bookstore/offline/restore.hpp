@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/time.hpp>
 
 namespace bookstore::offline {
@@ -16,7 +17,7 @@ struct RestoreTarget {
     std::string group; ///< "catalog" or "order"
     unsigned slot = 0;
     std::size_t slots = 0;           ///< of the group
-    std::uint64_t feature_level = 1; ///< that the group begins with
+    std::uint64_t feature_level = base::feature_floor; ///< that the group begins with
     bool rehearsal = false;          ///< see mark_rehearsal()
     bool until_damage = false;       ///< of a following backup: takes the intact beginning of a damaged log
     std::uint64_t shop_id = 0; ///< of the other group, if that serves; a backup with another id is refused
@@ -32,7 +33,6 @@ struct Restored {
     std::uint64_t unrecorded = 0; ///< sales whose orders are still to be written
     // Of the catalog
     bool has_owner_link = false;
-    bool keeps_sign_ins = false; ///< the feature level is too low to sign the staff out
     // Of a following backup
     std::filesystem::path set;
     base::WallTime last_change{};

@@ -110,9 +110,6 @@ RestoredGroup restore_from(Context& context, const offline::BackupInput& input, 
         throw CommandFailed(input.describe(failure));
     }
     if (restored.has_owner_link) restored.owner_link = owner_link_of(config, code, target.rehearsal);
-    if (restored.keeps_sign_ins)
-        context.warn(
-            "feature-level-max keeps the sign-ins of the backup; remove the people who have left since");
     if (restored.set.empty() || target.group != "order") return restored;
     if (!restored.loss.empty()) context.warn(restored.loss);
     (context.json() ? context.err : context.out)

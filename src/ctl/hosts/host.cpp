@@ -770,7 +770,7 @@ const Command host_command{
         "mail.\n"
         "`host tls` switches TLS on between the hosts, or renews their certificates.\n"
         "`host upgrade DEB...` takes a backup, and installs the packages on one host after the other.\n"
-        "  A shop from before release 0.5.0 stops meanwhile.\n"
+        "  A shop from before release 0.6.0 stops meanwhile.\n"
         "`host wait` returns when the members of the shop are those of this host's configuration.\n"
         "\nRun it as root on a host of the shop. It writes files to the folder bookstore, and prints the\n"
         "commands that apply them. With --run it checks all hosts over ssh, and then runs the commands.\n"

@@ -274,7 +274,7 @@ TEST_CASE("checkouts at the same time each get their own answer", "[api][account
 }
 
 TEST_CASE("a new feature level waits for the last frontend", "[api][accounts]") {
-    Counter old("[consensus]\nfeature-level-max = 13\n");
+    Counter old("[consensus]\nfeature-level-max = 14\n");
     old.place("{}");
     old.shop.configure(settings);
     for (const char* process : {"catalog-0", "order-0"})
@@ -284,11 +284,11 @@ TEST_CASE("a new feature level waits for the last frontend", "[api][accounts]") 
         return static_cast<std::uint64_t>(
             old.shop.peer.at(process).get("/heartbeat").number("/group_feature_level"));
     };
-    CHECK(level_at("catalog-0") == 13);
-    CHECK(level_at("order-0") == 13);
+    CHECK(level_at("catalog-0") == 14);
+    CHECK(level_at("order-0") == 14);
     old.post("invoices").expect(201);
     old.shop.restart("frontend-0");
-    old.shop.run_until([&] { return std::min(level_at("catalog-0"), level_at("order-0")) > 13; });
+    old.shop.run_until([&] { return std::min(level_at("catalog-0"), level_at("order-0")) > 14; });
 }
 
 TEST_CASE("a page of overdue orders passes over those that have time left", "[api][orders]") {

@@ -2,6 +2,8 @@
 /// Books that are here before their day of publication. The shop's time starts on 31 January 2026.
 #include <boost/algorithm/string/replace.hpp>
 
+#include <bookstore/base/time_zone.hpp>
+
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::embargo_test {
@@ -179,13 +181,38 @@ TEST_CASE("a stranger's orders under an embargo count like those that wait", "[a
     check_out(at.shop, cart(copies_of(2))).expect(201);
 }
 
-TEST_CASE("the upgrade gives open orders their embargo", "[api][embargo]") {
-    Embargo at("[consensus]\nfeature-level-max = 13\n");
-    at.place("{}");
-    at.shows(at.exact(R"({"embargo": null, "pay_by": "2026-02-14T22:59:59.000Z"})"));
-    at.restart_with(counter::settings + mail_section);
-    at.shop.run_until([&] { return at.needing("embargo") == "[1]"; });
-    at.shows(at.exact(R"({"pay_by": "2026-03-16T22:59:59.000Z"})"));
+TEST_CASE("only the staff can confirm a plain purchase under an embargo", "[api][embargo]") {
+    Shop shop({.settings = "[shop]\ntime-zone = Pacific/Auckland\n"});
+    shop.staff.patch("/v1/books/1", R"({"published": "2026-03-02"})").expect(200);
+    const std::string way = GENERATE("buy", "order", "reservation");
+    const auto buy = [&](const Client& buyer, const std::string& confirm = "") {
+        if (way == "buy") return buyer.post("/buy?item=1" + (confirm.empty() ? "" : "&" + confirm));
+        const std::string target = "/v1/orders" + (confirm.empty() ? "" : "?" + confirm);
+        if (way == "order") return buyer.post(target, copies_of(1));
+        const Answer held = shop.guest.post("/v1/reservations", copies_of(1)).expect(201);
+        const Answer bought = buyer.post(target, filled(R"({"reservation": $})", held.text("/reservation")));
+        shop.guest.remove(held.header("Location"));
+        return bought;
+    };
+    const int sold = way == "buy" ? 200 : 201;
+    const Client refused = shop.guest.new_key(), confirming = shop.staff.new_key();
+    buy(refused).expect(409, asks);
+    buy(shop.guest, "confirm=embargo").expect(409, asks);
+    buy(shop.staff).expect(409, asks);
+    buy(confirming, "confirm=embargo").expect(sold);
+    if (way != "reservation") buy(confirming).expect(sold);
+    shop.guest.get("/v1/books/1").expect(200, R"({"stock": 4})");
+
+    // Auckland's 2 March begins at 11:00 UTC on the day before.
+    const auto skip_to_hour = [&](int hour) {
+        shop.skip(base::milliseconds(static_cast<std::int64_t>(base::start_of_day(base::parse_day("2026-03-01").value(), "UTC")) - static_cast<std::int64_t>(shop.now())) + std::chrono::hours(hour));
+    };
+    skip_to_hour(10);
+    const Client late = shop.guest.new_key();
+    buy(late).expect(409, asks);
+    skip_to_hour(12);
+    if (way != "reservation") buy(late).expect(409, asks);
+    buy(shop.guest).expect(sold);
 }
 
 } // namespace bookstore::api::embargo_test

@@ -160,18 +160,6 @@ TEST_CASE_METHOD(Desk, "a customer learns that a slow payment has failed", "[api
                               Contains("https://books.example"));
 }
 
-TEST_CASE("a failed slow payment frees its copies at feature level 13, too", "[api][present order]") {
-    counter::Counter at("[consensus]\nfeature-level-max = 13\n");
-    check_out(at.shop, cart(R"({"payment": "stripe"})")).expect(201);
-    const std::string session = at.stripe.sessions().back().id;
-    REQUIRE(at.stripe.pay(session, at.shop.now(), true));
-    at.shop.settle();
-    CHECK(at.stock(1) == 9);
-    REQUIRE(at.stripe.settle(session, false, at.shop.now()));
-    at.shop.run_for(base::seconds(2));
-    CHECK(at.stock(1) == 10);
-}
-
 TEST_CASE_METHOD(Desk, "Stripe's page has the shop's words", "[api][present order]") {
     shop.staff.patch("/v1/settings", R"({"locale": "de-DE", "prices": "without-tax"})").expect(200);
     check_out(shop, cart(R"({"payment": "stripe"})")).expect(201);

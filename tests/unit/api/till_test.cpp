@@ -569,8 +569,7 @@ TEST_CASE_METHOD(Till, "a repeated import does not revive the code of a lost car
     shop.restart_all();
     look_up().expect(404);
     send("/v1/gift-cards", former).expect(409);
-    issue(100).expect(201); // the lost card has turned up, and is used again
-    CHECK(balance() == 100);
+    issue(100).expect(409);
     look_up("THIRDCODEOFIT").expect(200, R"({"card": 1, "balance": 5000})");
 }
 

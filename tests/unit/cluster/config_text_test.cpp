@@ -134,9 +134,9 @@ TEST_CASE("a currency may be in lower case; an unknown one gets a warning", "[cl
 }
 
 TEST_CASE("a feature level below the floor is refused with its remedy", "[cluster][config]") {
-    CHECK(checked(one_host, {"--consensus.feature-level-max=13"}).feature_level_max == 13);
-    CHECK_THROWS_WITH(checked(one_host, {"--consensus.feature-level-max=12"}),
-                      Contains("at least 13; remove the key"));
+    CHECK(checked(one_host, {"--consensus.feature-level-max=14"}).feature_level_max == 14);
+    CHECK_THROWS_WITH(checked(one_host, {"--consensus.feature-level-max=13"}),
+                      Contains("at least 14; remove the key"));
 }
 
 TEST_CASE("every key of release c3dabca but threads is accepted", "[cluster][config]") {

@@ -31,7 +31,7 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
         ChangeGiftCard{.code = code, .amount = 100, .terms = {.author = {"alice", test::noon}}})));
     Reserve wanted = test::CheckoutShop::checkout("web", "stripe");
     wanted.checkout->sale.emplace();
-    wanted.checkout->gift_card = code;
+    wanted.checkout->gift_card = OfferedCard{code};
     Reservation checkout = shop.reserved(wanted);
     checkout.session = "cs_web";
     ConfirmPayment payment = shop.payment_for(shop.act(test::ReservationAction::open_session, checkout));

@@ -230,6 +230,7 @@ ROUTES = [
     route('GET /v1/tills/main/closings/{closing}/paper', closing),
     route('POST /v1/gift-cards', body=lambda h: {'code': h.code(), 'amount': 5000}),
     route('POST /v1/gift-card-lookups', body=lambda h: {'code': known_code(h)}),
+    route('POST /v1/gift-card-releases', body={}),
     route('GET /v1/gift-cards/{card}', History.card),
     route('GET /v1/gift-cards/{card}/paper', History.card),
     route('POST /v1/gift-cards/{card}/movements', History.card, {'amount': -100, 'method': 'cash'}),

@@ -165,16 +165,16 @@ TEST_CASE("a catalog takes nothing over from a disk that has lost a row", "[role
     CHECK(shop.sell("c", 1, 4).result == PurchaseAnswer::Result::out_of_stock);
 }
 
-std::string command_of_level_14() {
+std::string command_of_level_15() {
     shop::SwitchRules rules;
-    rules.level_14 = true;
+    rules.level_15 = true;
     return shop::encode(shop::CatalogCommand(rules));
 }
 
 TEST_CASE("a leader refuses what its group cannot decode", "[roles][levels]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), 13);
+    ShopCluster shop(1, 1, std::chrono::hours(24), 14);
     REQUIRE(shop.run_until_ready());
-    for (const std::string& command : {std::string("\x7f"), std::string("\x02\x01"), command_of_level_14()})
+    for (const std::string& command : {std::string("\x7f"), std::string("\x02\x01"), command_of_level_15()})
         CHECK(shop.propose_to_catalog({command}).error() == Errc::invalid_argument);
     CHECK(shop.buy(0, "k", {{shop::ItemId{1}, 5}}).value().result == PurchaseAnswer::Result::bought);
 }
@@ -206,10 +206,10 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
     const NodeContext context{config,     shop.scheduler.executor(), shop.scheduler, random, metrics,
                               shop.client};
     ShopLink link(context, nullptr, [] { return 13U; });
-    CHECK(link.missing_level(command_of_level_14()) == 14);
+    CHECK(link.missing_level(command_of_level_15()) == 15);
     const auto decided = test::begin(
         shop.scheduler,
-        link.decide(command_of_level_14(), shop.scheduler.now() + base::seconds(1), cluster::Repeat::always));
+        link.decide(command_of_level_15(), shop.scheduler.now() + base::seconds(1), cluster::Repeat::always));
     REQUIRE(shop.scheduler.run_until([&] { return decided->has_value(); }, base::seconds(1)));
     CHECK((*decided)->error() == Errc::not_ready);
 }
