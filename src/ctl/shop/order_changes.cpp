@@ -42,6 +42,7 @@ awaitable<http::Response> send_order_change(Context& context, http::ClientReques
                                             std::string remedy) {
     if (remedy.empty())
         remedy = "it may have been done: see `bookstorectl order " + context.options.arguments.front() + "`";
+    add_confirmation(context, request);
     try {
         co_return co_await context.shop.send(std::move(request), Repeat::always);
     } catch (const OutcomeUnknown& e) {
@@ -77,7 +78,6 @@ template <Action action>
 awaitable<int> send_options(Context& context) {
     http::ClientRequest request = order_change(context, action);
     request.body = boost::json::serialize(option_members(context.options));
-    add_confirmation(context, request);
     return change_and_print(context, std::move(request), "");
 }
 
@@ -336,7 +336,6 @@ awaitable<int> erase_customer(Context& context) {
     if (!keeps && context.options.has("keep-invoices"))
         throw UsageError("erase: allowed is only one of --keep-invoices and --with-invoices");
     if (keeps) request.target += "?keep=invoices";
-    add_confirmation(context, request);
     const http::Response response = co_await send_order_change(context, std::move(request), "");
     require_success(response);
     if (!context.json())
@@ -442,6 +441,7 @@ constexpr CommandOption sell_options[] = {
     reference_option,
     {"due-days", "N", "It is packed unpaid; its invoice is due after N days."},
     {"key", "K", "The same key again is the same order; at least 20 characters."},
+    confirm_option,
 };
 
 constexpr CommandOption paid_options[] = {
@@ -454,12 +454,14 @@ constexpr CommandOption paid_options[] = {
      "If the shop asks: whether this brings the money for\nreturned copies again, or is an overpayment."},
     {"undo", "", "Takes back the last payment that the staff entered."},
     {"key", "K", "The same key again is the same payment."},
+    confirm_option,
 };
 
 constexpr CommandOption invoice_options[] = {
     {"replace", "", "Credits the order's invoice, and issues a new one."},
     {"show", "NUMBER", "Only shows this invoice or credit note of the order."},
     paper_format_option,
+    confirm_option,
 };
 
 constexpr CommandOption ship_options[] = {
@@ -487,17 +489,20 @@ constexpr CommandOption adjust_options[] = {
     {"line", "LINE", "In place of ITEM: a line of the order, from 1."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
     {"key", "K", "The same key again is the same adjustment."},
+    confirm_option,
 };
 
 constexpr CommandOption undo_options[] = {
     {"void", "", "Allows the void of a sale at the counter whose tax was corrected."},
     till_option,
     {"key", "K", "The same key again takes back no further step."},
+    confirm_option,
 };
 
 constexpr CommandOption ready_options[] = {confirm_option};
 
-constexpr CommandOption customer_options[] = {{"key", "K", "The same key again is the same correction."}};
+constexpr CommandOption customer_options[] = {{"key", "K", "The same key again is the same correction."},
+                                              confirm_option};
 
 constexpr CommandOption erase_options[] = {
     {"keep-invoices", "", "The recipients of invoices stay, as tax law demands: the default."},
@@ -518,6 +523,7 @@ constexpr CommandOption return_options[] = {
     till_option,
     {"money-only", "", "Refunds, and takes no copies back."},
     {"key", "K", "The same key again is the same return."},
+    confirm_option,
 };
 
 const Command sell_command{

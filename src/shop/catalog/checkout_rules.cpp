@@ -278,6 +278,10 @@ CatalogOutcome decide_new(Catalog& catalog, const Reserve& command) {
         if (const auto refusal =
                 exceeded_quota(catalog, *checkout, command.lines, total_of(priced), command.author.at))
             return *refusal;
+        NeedsConfirmation asked;
+        if (checkout->sale && checkout->sale->invoice && checkout->sale->invoice->asks)
+            asked.ask(Question::incomplete_invoice, {});
+        if (!asked.questions.empty()) return asked;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
     return Reserved{reserve(catalog, command, std::move(priced), terms.tariff)};

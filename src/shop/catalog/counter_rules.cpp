@@ -170,6 +170,7 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     if (sale.tendered) counter.change = *sale.tendered - cash_in(payments);
     NeedsConfirmation asked{.embargo = note_embargoes(catalog, quote.lines, quote.facts, day_of(sale.terms))};
     if (!asked.embargo.empty()) asked.ask(Question::embargo, sale.terms.confirmed);
+    if (sale.invoice && sale.invoice->asks) asked.ask(Question::incomplete_invoice, {});
     if (counter.change > usual_change_max && catalog.rules_level() >= 15)
         asked.ask(Question::large_amount, sale.terms.confirmed);
     const auto uses_held_card = [&](const Payment& one) { return is_card_held(catalog, one.card); };

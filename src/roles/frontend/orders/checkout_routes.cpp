@@ -205,6 +205,7 @@ struct Caller {
     std::uint32_t client = 0; ///< see shop::Quota
     bool is_staff = false;
     base::WallTime now{};
+    shop::Questions confirmed{};
 };
 
 /// The command, without its key and its customer.
@@ -237,6 +238,10 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     checkout.seconds = later ? seconds_to_pay(settings, caller.now) : config.checkout.hold / base::seconds(1);
     checkout.anonymous = !wanted.person();
     checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
+    if (auto& issuer = checkout.sale->invoice; issuer && client == 0) {
+        const shop::Billing recipient = wanted.customer.value_or(shop::Customer()).as_billing();
+        issuer->asks = needs_invoice_question(settings, &recipient, caller.confirmed);
+    }
     if (const shop::Delivery* line = settings.find_delivery(wanted.delivery, to.country);
         line != nullptr && !later)
         checkout.sale->delivery_label = line->label;
@@ -477,7 +482,8 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     CO_CHECK(co_await check_members(context, request, *body, body->due_days > 0));
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
-    const Caller caller{trusted ? 0 : client_number(node.config, request), staff, node.scheduler.wall_now()};
+    const Caller caller{trusted ? 0 : client_number(node.config, request), staff, node.scheduler.wall_now(),
+                        answers.confirmed};
     auto command = checkout_command(node.config, settings, *body, caller);
     std::optional<http::Response> refusal;
     if (!command.value) refusal = http::problem(400, command.problem);

@@ -19,8 +19,15 @@ Handling show_order(const RouteContext& context, http::Request& request, OrderPa
     const ReadOrder wanted{
         .number = path.order, .with_customer = true, .with_mails = is_staff(context.config, request)};
     CO_TRY(found, co_await context.link.read(wanted, request.deadline));
-    if (const auto& order = found.order; order && may_read(context.config, request, order->key))
+    if (auto& order = found.order; order && may_read(context.config, request, order->key)) {
+        if (auto& papers = order->invoices; papers && !found.customer && is_staff(context.config, request))
+            for (shop::Invoice& paper : *papers) {
+                const std::uint64_t id = paper.billing;
+                CO_TRY(named, co_await context.link.ask(method::read_billing, id, request.deadline));
+                paper.erased = !named && (id != 0 || order->customer != 0);
+            }
         co_return shown_order(context, std::move(found), request);
+    }
     co_return http::problem(404,
                             "There is no such order, or it is somebody else's. To read an order, send "
                             "the Idempotency-Key of its purchase or an administrator's credential.",
@@ -263,8 +270,9 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     if (order.is_checkout()) papers::describe_delivery(settings, order);
     order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
+    if (order.customer != 0 && !order.person) order.steps.clear(); // an erasure ends their undoing
     auto actions = shop::actions_of(order);
-    if (order.customer != 0 && !order.person) std::erase(actions, "undo");
+    order.undoable_refunds = shop::undoable_refunds(order);
     if (const shop::StaffStep* step = shop::last_step(order);
         step != nullptr && std::ranges::count(actions, "undo") > 0)
         order.undoes = step->kind;

@@ -99,7 +99,9 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     if (options.dry_run) co_return co_await price_sale(context, std::move(sale), request.deadline);
     if (sale.lines.empty()) co_return co_await sell_cards(context, std::move(sale), request.deadline);
 
-    if (settings.always_invoices()) sale.invoice = issuer_of(settings, sale.terms.at);
+    if (settings.always_invoices())
+        sale.invoice.emplace(issuer_of(settings, sale.terms.at)).asks =
+            needs_invoice_question(settings, nullptr, answers.confirmed);
     if (remarks) {
         if (sale.invoice) remarks->billing = remarks->own_billing();
         CO_TRY(id, co_await store_remarks(context, *remarks, sale.terms, request.deadline));
