@@ -69,8 +69,7 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     });
     write();
     state.load(machine); // verifies what a process will load
-    machine.apply(
-        first_command(machine, target.owner_code));
+    machine.apply(first_command(machine, target.owner_code));
     restored.has_owner_link = !machine.staff().empty();
     state.apply(machine.take_changes(), position, machine.digest());
     state.checkpoint();

@@ -90,6 +90,9 @@ http::Request request_of(const Exchange& exchange) {
         make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
     if (exchange.kind == force_release) request.query.emplace_back("force", "true");
     if (exchange.kind == erase_customer) request.query.emplace_back("confirm", "open-order");
+    // These shops have no seller.
+    if (exchange.by_staff && (exchange.changes_order() || exchange.kind == correct_customer))
+        request.query.emplace_back("confirm", "incomplete-invoice");
     if (exchange.kind == erase_customer && exchange.id % 2 == 0)
         request.query.emplace_back("keep", "invoices");
     if (exchange.kind == find_orders) request.query.emplace_back("email", exchange.key);

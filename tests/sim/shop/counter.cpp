@@ -62,7 +62,8 @@ private:
     static constexpr std::int64_t note = 5'000;     ///< every customer hands it over
 
     awaitable<void> open_till() {
-        json::object settings = members(R"({"staff_payments":["bank","cash","voucher"],"codes":[{"code":"School3","amount":3}]})");
+        json::object settings = members(
+            R"({"staff_payments":["bank","cash","voucher"],"codes":[{"code":"School3","amount":3}]})");
         const SentChange saved = co_await change("/v1/settings", std::move(settings), http::Verb::patch);
         shows(saved, 200);
         const SentChange card = co_await change(
@@ -520,16 +521,23 @@ private:
         if (till_.stock[item_] == 0 || context_.seen.may_forget_keys()) co_return;
         const std::uint64_t serial = keys_;
         const auto load = [&] {
-            return change_at_till("/v1/sales", members(R"({"gift_cards":[{"code":"LATE$X$","amount":40}],"payments":[{"method":"cash"}]})", number_, serial));
+            return change_at_till(
+                "/v1/sales",
+                members(R"({"gift_cards":[{"code":"LATE$X$","amount":40}],"payments":[{"method":"cash"}]})",
+                        number_, serial));
         };
         const SentChange sold = co_await load();
         if (!shows(sold, 201)) co_return;
         note_money(40, 40);
 
-        const json::object short_of_money = members(R"({"/type":"urn:bookstored:card-balance","/balance":40})");
-        const SentChange refused = co_await change("/v1/checkouts",
-            members(R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later","gift_card":"LATE$X$",)"
-                    R"("expected_gift_card":80,"customer":{"name":"A Reader","email":"reader@mail.example"}})", item_, number_, serial));
+        const json::object short_of_money =
+            members(R"({"/type":"urn:bookstored:card-balance","/balance":40})");
+        const SentChange refused = co_await change(
+            "/v1/checkouts",
+            members(
+                R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later","gift_card":"LATE$X$",)"
+                R"("expected_gift_card":80,"customer":{"name":"A Reader","email":"reader@mail.example"}})",
+                item_, number_, serial));
         if (!shows(refused, 409, short_of_money)) co_return;
         const SentChange topped_up = co_await load();
         if (shows(topped_up, 201)) note_money(40, 40);
@@ -539,7 +547,8 @@ private:
 
     awaitable<void> release_cards() {
         const SentChange released = co_await change("/v1/gift-card-releases", members("{}"));
-        if (shows(released, 204)) co_await find_elsewhere("/v1/gift-cards", members(R"({"/gift_cards/0/held":null})"));
+        if (shows(released, 204))
+            co_await find_elsewhere("/v1/gift-cards", members(R"({"/gift_cards/0/held":null})"));
     }
 
     // ---- Stock and supplies ----
@@ -696,15 +705,22 @@ private:
                                    http::Verb verb = http::Verb::post) const {
         http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
         keyed.headers.emplace_back("Idempotency-Key", sent.key);
-        if (sent.confirms) keyed.query.emplace_back("confirm", "restored-card,incomplete-invoice");
+        const bool may_invoice = keyed.path == "/v1/sales" || keyed.path == "/v1/checkouts" ||
+                                 keyed.path.starts_with("/v1/orders/");
+        if (sent.confirms)
+            keyed.query.emplace_back("confirm", "restored-card,incomplete-invoice,large-amount");
+        else if (may_invoice && context_.scenario.upgrade) // the previous level cannot ask
+            keyed.query.emplace_back("confirm", "incomplete-invoice");
         if (!till_name_.empty()) keyed.headers.emplace_back("Bookstore-Till", till_name_);
         return keyed;
     }
 
-    /// Says yes when the shop asks about an invoice, or after a recovery about a held card.
-    awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post, bool confirms = false) {
+    /// Says yes when the shop asks about an invoice, or after a recovery about a card or a drawer.
+    awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post,
+                                 bool confirms = false) {
         const SentChange wanted{.body = std::move(body),
-                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_), .confirms = confirms};
+                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_),
+                                .confirms = confirms};
         SentChange sent = co_await send(request_with_key(path, wanted, verb));
         sent.body = wanted.body;
         sent.key = wanted.key;
@@ -712,7 +728,7 @@ private:
         context_.seen.changes.push_back(sent);
         const json::value* questions = sent.answer.if_contains("questions");
         if (questions == nullptr || confirms) co_return sent;
-        expect(questions->at(0) != "restored-card", "a card is held without a recovery");
+        expect(questions->at(0) == "incomplete-invoice", "the shop asks " + json::serialize(*questions));
         co_return co_await change(std::move(path), wanted.body, verb, true);
     }
 

@@ -32,7 +32,8 @@ void check_held_cards(const Entries& entries, const Observations& seen) {
         for (const shop::CardMovement& moved : entry.gift_cards.value_or(shop::CardChange()).movements) {
             known.insert(moved.card);
             if (moved.amount >= 0 || held.erase(moved.card) == 0) continue;
-            const auto sent = std::ranges::find(seen.changes, entry.key.empty() ? keys[entry.order] : entry.key, &SentChange::key);
+            const auto sent = std::ranges::find(
+                seen.changes, entry.key.empty() ? keys[entry.order] : entry.key, &SentChange::key);
             require(sent != seen.changes.end() && sent->confirms, entry, "debits a held card unasked");
         }
     }

@@ -249,7 +249,10 @@ private:
                         .call = now(),
                         .confirms = confirms};
         http::Request wanted = make_request(verb, path, {}, std::move(body));
-        if (confirms) wanted.query.emplace_back("confirm", "embargo,repeated-delivery");
+        if (confirms)
+            wanted.query.emplace_back("confirm", "embargo,repeated-delivery,incomplete-invoice");
+        else if (path == "/v1/checkouts" || path.starts_with("/v1/orders/")) // the shop has no seller
+            wanted.query.emplace_back("confirm", "incomplete-invoice");
         wanted.headers.emplace_back("Idempotency-Key", sent.key);
         for (unsigned attempts = 0; sent.status == 0 && attempts < context_.scenario.attempts_max;
              ++attempts) {

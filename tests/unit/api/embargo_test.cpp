@@ -205,7 +205,10 @@ TEST_CASE("only the staff can confirm a plain purchase under an embargo", "[api]
 
     // Auckland's 2 March begins at 11:00 UTC on the day before.
     const auto skip_to_hour = [&](int hour) {
-        shop.skip(base::milliseconds(static_cast<std::int64_t>(base::start_of_day(base::parse_day("2026-03-01").value(), "UTC")) - static_cast<std::int64_t>(shop.now())) + std::chrono::hours(hour));
+        shop.skip(base::milliseconds(static_cast<std::int64_t>(
+                                         base::start_of_day(base::parse_day("2026-03-01").value(), "UTC")) -
+                                     static_cast<std::int64_t>(shop.now())) +
+                  std::chrono::hours(hour));
     };
     skip_to_hour(10);
     const Client late = shop.guest.new_key();

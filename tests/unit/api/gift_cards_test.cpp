@@ -12,11 +12,14 @@ std::string problem(const std::string& type, const std::string& members = "{}") 
 
 /// The shop has one card, with 20.00.
 struct Cards : counter::Counter {
-    Cards() : Counter("unpaid-per-client-max = 0\nmails-per-address-max = 0\n") { load(code, 2000).expect(201); }
+    Cards() : Counter("unpaid-per-client-max = 0\nmails-per-address-max = 0\n") {
+        load(code, 2000).expect(201);
+    }
 
     Answer load(const std::string& card, int amount, const std::string& more = "{}") const {
         const std::string sold = merged(filled(R"({"code": $, "amount": $})", card, amount), more);
-        return shop.staff.post("/v1/sales", R"({"payments": [{"method": "cash"}], "gift_cards": [)" + sold + "]}");
+        return shop.staff.post("/v1/sales",
+                               R"({"payments": [{"method": "cash"}], "gift_cards": [)" + sold + "]}");
     }
     Answer look_up(const std::string& card = code) const {
         return shop.staff.post("/v1/gift-card-lookups", filled(R"({"code": $})", card));
@@ -25,11 +28,14 @@ struct Cards : counter::Counter {
         return shop.staff.post("/v1/gift-cards/1/replacement", filled(R"({"code": $})", card));
     }
     Answer spend(const std::string& query = "") const {
-        return shop.staff.post("/v1/sales" + query,
+        return shop.staff.post(
+            "/v1/sales" + query,
             filled(R"({"lines": [{"item": 1}], "payments": [{"method": "gift_card", "code": $}]})", code));
     }
     /// A cart for 10.70.
-    static std::string collected(const std::string& changes) { return cart(merged(R"({"delivery": "pickup"})", changes)); }
+    static std::string collected(const std::string& changes) {
+        return cart(merged(R"({"delivery": "pickup"})", changes));
+    }
     static std::string with_card(const std::string& changes = "{}") {
         return collected(merged(filled(R"({"gift_card": $})", code), changes));
     }
@@ -45,7 +51,10 @@ struct Cards : counter::Counter {
 
 TEST_CASE_METHOD(Cards, "money goes only to the card that the clerk means", "[api][gift cards]") {
     const std::string entrance = GENERATE("sale", "return", "adjustment");
-    path = filled("/v1/orders/$", shop.staff.post("/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})").number("/order"));
+    path =
+        filled("/v1/orders/$",
+               shop.staff.post("/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})")
+                   .number("/order"));
     const auto credit = [&](const std::string& card, const std::string& intent) {
         const std::string way = merged(filled(R"({"method": "gift_card", "code": $})", card), intent);
         if (entrance == "return") return post("returns", merged(way, R"({"lines": [], "refund": 100})"));
@@ -60,7 +69,8 @@ TEST_CASE_METHOD(Cards, "money goes only to the card that the clerk means", "[ap
     credit("THIRD-CODE", R"({"new": true})").expect(409, problem("card-exists"));
     credit("THIRD-CDOE", R"({"new": false})").expect(404, problem("unknown-card"));
     // Replaced codes, a book with and without its price's digits, one that the shop lacks, and goods.
-    for (const char* unfit : {code.c_str(), "second code", "9781000000016", "978100000001651070", "9780131103627", "0123456789012", "123456789012"}) {
+    for (const char* unfit : {code.c_str(), "second code", "9781000000016", "978100000001651070",
+                              "9780131103627", "0123456789012", "123456789012"}) {
         credit(unfit, "{}").expect(409, problem("card-code"));
         replace(unfit).expect(409, problem("card-code"));
     }
@@ -144,7 +154,8 @@ TEST_CASE_METHOD(Cards, "a refused checkout stays refused when its cause has gon
     check_out(shop, body).expect(201);
 }
 
-TEST_CASE_METHOD(Cards, "a checkout that was made is repeated, although it would now be refused", "[api][gift cards]") {
+TEST_CASE_METHOD(Cards, "a checkout that was made is repeated, although it would now be refused",
+                 "[api][gift cards]") {
     const Client customer = shop.guest.in_public().new_key();
     const std::int64_t order = customer.post("/v1/checkouts", with_card()).expect(201).number("/order");
     replace("SECOND-CODE").expect(201);
@@ -153,10 +164,15 @@ TEST_CASE_METHOD(Cards, "a checkout that was made is repeated, although it would
 
 TEST_CASE_METHOD(Cards, "a discount gives way to Stripe's minimum", "[api][gift cards]") {
     const bool on_top = GENERATE(false, true);
-    shop.staff.patch("/v1/settings", filled(R"({"codes": [{"code": "TEN", "amount": 1040}], "prices": $})", on_top ? "without-tax" : "with-tax")).expect(200);
+    shop.staff
+        .patch("/v1/settings", filled(R"({"codes": [{"code": "TEN", "amount": 1040}], "prices": $})",
+                                      on_top ? "without-tax" : "with-tax"))
+        .expect(200);
     const auto total_with = [&](const std::string& changes) {
-        const std::string wanted = merged(R"({"lines": [{"item": 1}], "delivery": "pickup", "code": "TEN", "payment": "stripe"})", changes);
-        const std::int64_t total = shop.guest.in_public().post("/v1/quotes", wanted).expect(200).number("/total");
+        const std::string wanted = merged(
+            R"({"lines": [{"item": 1}], "delivery": "pickup", "code": "TEN", "payment": "stripe"})", changes);
+        const std::int64_t total =
+            shop.guest.in_public().post("/v1/quotes", wanted).expect(200).number("/total");
         check_out(shop, cart(merged(wanted, filled(R"({"expected_total": $})", total)))).expect(201);
         return total;
     };
@@ -176,7 +192,9 @@ TEST_CASE_METHOD(Cards, "a restore holds the cards until a person has checked th
     look_up().expect(200, R"({"balance": 2000, "held": true})");
     CHECK(has_finding());
     check_out(shop, with_card()).expect(409, problem("card-held"));
-    shop.guest.in_public().post("/v1/gift-card-lookups", filled(R"({"code": $})", code)).expect(409, problem("card-held"));
+    shop.guest.in_public()
+        .post("/v1/gift-card-lookups", filled(R"({"code": $})", code))
+        .expect(409, problem("card-held"));
     const std::string asks = R"({"questions": ["restored-card"]})";
     spend().expect(409, asks);
     shop.staff.new_key().post("/v1/checkouts", with_card()).expect(409, asks);
@@ -186,7 +204,8 @@ TEST_CASE_METHOD(Cards, "a restore holds the cards until a person has checked th
     load(code, 100).expect(201);
     load("THIRDCARDOFTHESHOP", 100).expect(201);
     shop.restart_all();
-    shop.staff.get("/v1/gift-cards").expect(200, R"({"gift_cards": [{"held": true}, {"held": true}, {"held": null}]})");
+    shop.staff.get("/v1/gift-cards")
+        .expect(200, R"({"gift_cards": [{"held": true}, {"held": true}, {"held": null}]})");
     spend("?confirm=restored-card").expect(201);
     check_out(shop, with_card()).expect(201);
     look_up("SECONDCARDOFTHESHOP").expect(200, R"({"held": true})");
@@ -196,7 +215,8 @@ TEST_CASE_METHOD(Cards, "a restore holds the cards until a person has checked th
     CHECK(!has_finding());
     shop.back_up();
     restore();
-    shop.staff.get("/v1/gift-cards").expect(200, R"({"gift_cards": [{"held": true}, {"held": true}, {"held": true}]})");
+    shop.staff.get("/v1/gift-cards")
+        .expect(200, R"({"gift_cards": [{"held": true}, {"held": true}, {"held": true}]})");
 }
 
 TEST_CASE("a restore also holds the cards of a backup of level 14", "[api][gift cards]") {
@@ -210,7 +230,8 @@ TEST_CASE("a restore also holds the cards of a backup of level 14", "[api][gift 
 }
 
 TEST_CASE_METHOD(Cards, "a late payment debits no held card", "[api][gift cards]") {
-    const Answer made = check_out(shop, with_card(merged(copies_of(1, 3), R"({"payment": "stripe"})"))).expect(201);
+    const Answer made =
+        check_out(shop, with_card(merged(copies_of(1, 3), R"({"payment": "stripe"})"))).expect(201);
     shop.staff.remove(made.header("Location") + "?force=true").expect(204);
     const std::string late = stripe.sessions().back().id;
     shop.back_up();
