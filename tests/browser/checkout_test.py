@@ -462,8 +462,76 @@ class Checkout(unittest.TestCase):
         self.the_order()
         self.assertEqual(['expired'], [session['status'] for session in self.sessions()])
 
+    def use_code(self):
+        self.staff('PATCH', '/v1/settings', {'codes': [{'code': 'FIVE', 'amount': 501}]})
+        self.addCleanup(self.staff, 'PATCH', '/v1/settings', {'codes': []})
+        self.browser.refresh()
+        self.browser.type('#code', 'five\n')
+        self.browser.find('.bill', 'FIVE')
+
+    def use_card(self, amount):
+        code = uuid.uuid4().hex[:16].upper()
+        card = self.staff('POST', '/v1/gift-cards', {'code': code, 'amount': amount})
+        self.browser.click('[name=has_gift_card]')
+        self.browser.type('#gift_card', code + '\n')
+        self.browser.find('.bill', code[-4:])
+        return card
+
+    def test_a_gift_card_pays_what_the_page_says_and_gets_it_back(self):
+        browser = self.browser
+        self.to_button('stripe')
+        card = self.use_card(4000)
+        browser.find(BUTTON, '€33.40 by gift card')
+        self.staff('POST', f'/v1/gift-cards/{card["card"]}/movements', {'amount': -3000, 'method': 'cash'})
+        browser.click(BUTTON)
+        browser.find('[role=alert]', 'It now pays €10.00, and €23.40 remains to pay')
+        self.assertEqual([], browser.all('.gift-card', '€40.00'))
+        self.assertEqual(([], []), (self.orders(), self.sessions()))
+
+        browser.click(BUTTON, '€23.40')
+        browser.click('[value=cancel]')
+        browser.click('.single a.main', 'Pay €23.40')
+        browser.click('[value=pay]')
+        order = self.the_order()
+        self.staff('POST', f'/v1/orders/{order["order"]}/cancellation', {})
+        browser.refresh()
+        browser.find('.fact', f'€10.00 went back onto your gift card …{card["last4"]}')
+        browser.find('.fact', '€23.40 goes back the way you paid')
+
+    def test_a_second_tab_has_the_code_and_the_card(self):
+        browser = self.browser
+        self.to_button('later')
+        self.use_code()
+        card = self.use_card(1000)
+        first = browser.driver.current_window_handle
+        browser.driver.switch_to.new_window('tab')
+        try:
+            browser.open('/?checkout')
+            browser.find('.bill', 'FIVE')
+            browser.find('.bill', card['last4'])
+            browser.click('button', 'Remove the gift card')
+        finally:
+            browser.driver.close()
+            browser.driver.switch_to.window(first)
+        browser.find(BUTTON, '€28.39')
+
+    def test_an_embargo_is_named_before_paying_and_allows_a_cancellation(self):
+        browser = self.browser
+        self.change_book({'published': '2099-04-15'}, {'published': ''})
+        self.staff('PATCH', '/v1/settings', {'withdrawal': False})
+        self.addCleanup(self.staff, 'PATCH', '/v1/settings', {'withdrawal': True})
+        self.to_button('later')
+        browser.find('.confirm .notice', '15 April 2099. We hold the whole order')
+        browser.click(BUTTON)
+        browser.click('.withdrawal button', 'Cancel the order')
+        browser.click('.withdrawal .main')
+        browser.find('.states', 'Cancelled')
+
     def test_a_delayed_payment_holds_the_books_until_it_fails(self):
-        self.to_stripe()
+        self.to_button('stripe')
+        self.use_code()
+        self.browser.click(BUTTON, '€28.39')
+        self.browser.find('[value=cancel]')
         payment_url = self.browser.driver.current_url
         self.browser.click('[value=cancel]')
         self.browser.find('.single .bill')
@@ -477,8 +545,9 @@ class Checkout(unittest.TestCase):
         self.browser.run('Date.now = clock')
         self.assertTrue(self.stripe.act(payment_url, 'settle', 'failed'))
         self.browser.click('button', 'Check the payment again')
-        self.browser.find('[role=alert]', 'nothing was ordered')
-        self.browser.find(BUTTON, '€29.50')
+        self.browser.find('[role=alert]', 'Your bank has refused the payment')
+        self.browser.find(BUTTON, '€24.49')
+        self.assertEqual([], self.browser.all('.bill .stock.low'), 'no price has changed')
 
     def test_paying_without_coming_back(self):
         self.to_stripe()

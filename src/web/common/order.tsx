@@ -10,11 +10,11 @@ export const edition_label = ({variant, condition}: Edition) => [variant, condit
 export const full_title = (book: Edition & {title: string}) => edition_label(book) ? `${book.title} (${edition_label(book)})` : book.title;
 
 /** Merges the lines of each book into one. A discount may have split a book into lines with different prices. */
-export function by_item<Line extends {item: number; quantity: number; waiting?: number}>(lines: Line[]): Line[] {
+export function by_item<Line extends {item: number; quantity: number; waiting?: number; returned?: number}>(lines: Line[]): Line[] {
     const items = new Map<number, Line>();
     for (const line of lines) {
         const same = items.get(line.item);
-        items.set(line.item, same ? {...same, quantity: same.quantity + line.quantity, waiting: (same.waiting ?? 0) + (line.waiting ?? 0)} : line);
+        items.set(line.item, same ? {...same, quantity: same.quantity + line.quantity, waiting: (same.waiting ?? 0) + (line.waiting ?? 0), returned: (same.returned ?? 0) + (line.returned ?? 0)} : line);
     }
     return [...items.values()];
 }

@@ -12,13 +12,13 @@ import {about, address_fields, billing_fields, choices, countries_of, days_text,
 import {CodeEntry, code_problem, set_code} from './discount_code';
 import {GiftCardEntry, card_problem} from './gift_card';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
-import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell, waits} from './parts';
+import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, day_text, useCannotSell, waits} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
-import {Form, attempt, cart, form, payments, set_lines, total as sum_of} from './stored';
+import {Form, attempt, cart, change_form, form, payments, set_lines, total as sum_of} from './stored';
 import {t} from './texts';
 
 function change(field: keyof Form, value: string) {
-    form.value = {...form.value, [field]: value};
+    change_form({[field]: value});
     // The outcome was that of another total.
     if (['delivery', 'country', 'state', 'postal_code', 'gift_card'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
 }
@@ -189,6 +189,7 @@ function Outcome({quote}: {quote: Quote | undefined}) {
     if (now.problem.type === 'urn:bookstored:key-reused') return <Notice kind="warn">{t.maybe_ordered}</Notice>;
     const reasons: Record<string, string> = {
         'urn:bookstored:total-changed': total === undefined || total === now.total ? t.try_again : t.new_total(price(total), price(now.total)),
+        'urn:bookstored:card-balance': quote ? t.gift_card.changed(price(quote.gift_card?.amount ?? 0), price(quote.due ?? quote.total)) : t.gift_card.spent,
         'urn:bookstored:out-of-stock': waits(quote?.lines) ? t.wait_instead : t.try_again,
         'urn:bookstored:unknown-item': t.try_again,
         'urn:bookstored:shop-paused': t.closed,
@@ -222,7 +223,7 @@ function apply_typed_codes(): boolean {
 function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const pending = attempt.use();
     const typed = form.use();
-    const {lines} = cart.use();
+    const {key, lines} = cart.use();
     const [checked, setChecked] = useState(false);
     const filled = pending?.form ?? with_choices(typed, offered);
     const lacks_state = filled.state === '' && states_of(offered, filled.country).length > 0; // the shop would refuse the quote
@@ -245,6 +246,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
         else if (quote && !had_codes) place_order(filled, quote);
     };
     const due = quote?.due ?? quote?.total, total = due && !lacks_tax ? price(due) : undefined;
+    const embargo = quote?.lines.map(line => line.embargo ?? '').sort().at(-1);
     const is_covered = due === 0 && quote!.total > 0 && !lacks_tax;
     const binding_text = is_covered ? t.gift_card.order(price(quote!.total)) : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now;
     return (
@@ -263,7 +265,8 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                     <Billing {...part} />
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} is_covered={is_covered} /></fieldset>
                     <CodeEntry />
-                    <GiftCardEntry code={filled.gift_card} change={code => change('gift_card', code)} />
+                    {/* A refusal renews the key, and the entry then forgets the balance that it has read. */}
+                    <GiftCardEntry key={key} code={filled.gift_card} change={code => change('gift_card', code)} />
                     <div class="entries"><TextField field="note" {...part} /></div>
                 </fieldset>
             </form>
@@ -278,6 +281,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 {cannot_sell ? <Notice kind="warn"><p><strong>{t.cannot_sell}</strong></p><p>{t.order_later}</p></Notice> : <Trouble shown={!pending && answer.trouble} />}
                 {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome quote={is_current ? quote : undefined} />}
                 {waits(quote?.lines) && <Notice kind="info">{t.order_waits}</Notice>}
+                {embargo && <Notice kind="info">{t.embargo(day_text(embargo))}</Notice>}
                 {filled.payment === 'stripe' && <TestMark />}
                 <LegalLinks />
                 <BindingButton disabled={!(is_current || lacks_state) || paused || cannot_sell} press={submit}>

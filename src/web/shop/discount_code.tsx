@@ -7,7 +7,7 @@ import {Options, Refusal, request} from '../common/request';
 import {price} from '../common/settings';
 import {choices} from './choices';
 import {ordering} from './ordering';
-import {Line, cart, form, total} from './stored';
+import {Line, cart, change_form, form, total} from './stored';
 import {t} from './texts';
 
 const words = t.code;
@@ -19,7 +19,7 @@ export function code_problem({type, reason = '', minimum = 0}: Problem): string 
 }
 
 export function set_code(code: string): void {
-    form.value = {...form.value, code};
+    change_form({code});
     if (ordering.value.state === 'refused') ordering.value = {state: 'idle'}; // the refusal applied to the previous total
 }
 

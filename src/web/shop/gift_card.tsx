@@ -10,7 +10,7 @@ const words = t.gift_card;
 
 /** The message for a refused gift card, or undefined if the refusal has another cause. */
 export const card_problem = ({type}: Problem): string | undefined => ({
-    'unknown-card': words.unknown, 'too-many-codes': words.too_many, 'card-balance': words.spent, 'test-order': words.no_test,
+    'unknown-card': words.unknown, 'too-many-codes': words.too_many, 'card-balance': words.spent, 'card-held': words.held, 'test-order': words.no_test,
 })[type.replace('urn:bookstored:', '')];
 
 /** `code` is the code of the card in use. A typed code is looked up first, so that quotes never send a wrong one. */

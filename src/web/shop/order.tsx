@@ -7,11 +7,11 @@ import {billing_lines} from '../common/customer';
 import {Sheets, invoice_kind, is_collected, read_papers, is_written_off} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
-import {date, locale, name, prices_in} from '../common/settings';
+import {date, name, prices_in} from '../common/settings';
 import {signal} from '../common/signal';
 import {choices, days_text, delivery_name, offers_withdrawal} from './choices';
 import {ordering} from './ordering';
-import {Bill, BindingButton, TestMark, Trouble, waits} from './parts';
+import {Bill, BindingButton, TestMark, Trouble, day_text, waits} from './parts';
 import {go, keep, kept, route} from '../common/route';
 import {t} from './texts';
 
@@ -37,13 +37,15 @@ interface Shown {
     collected: boolean;
 }
 
+const is_waiting = ({pending, failed}: {pending?: boolean; failed?: boolean}) => pending && !failed;
+
 function State({order: {status, payment, refunded = 0, total, paid = total, ready_at, lines, ...rest}, collected}: Shown) {
     const progress = status === 'cancelled' ? t.states.cancelled
         : status === 'open' ? (ready_at ? t.states.ready : waits(lines) ? t.states.waiting : t.states.open) : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
     return (
         <p class="states">
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
-            {refunded > 0 ? <span class="pill">{refunded < paid ? t.states.partly_refunded : t.states.refunded}</span>
+            {refunded > 0 ? <span class="pill">{rest.refunds?.some(is_waiting) ? t.states.refund_waits : refunded < paid ? t.states.partly_refunded : t.states.refunded}</span>
                 : payment === 'paid' ? !is_written_off(rest) && <span class="pill good">{t.states.paid}</span>
                 : rest.due !== undefined && <span class="pill warn">{t.states.unpaid}</span>}
         </p>
@@ -51,12 +53,12 @@ function State({order: {status, payment, refunded = 0, total, paid = total, read
 }
 
 function NextSteps({order, offered, collected}: Shown) {
-    const email = document.documentElement.dataset['mail'] && order.customer?.email, is_waiting = waits(order.lines);
+    const email = document.documentElement.dataset['mail'] && order.customer?.email;
     const days = offered?.deliveries.find(line => line.name === order.delivery && line.countries.includes(order.country ?? ''))?.days;
     const steps = [
         email && t.next.mail(email),
-        is_waiting && t.order_waits,
-        order.embargo && t.embargo(new Date(order.embargo).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})),
+        waits(order.lines) && t.order_waits,
+        order.embargo && t.embargo(day_text(order.embargo)),
         order.payment === 'unpaid' && !collected && !order.due_days && t.next.pay,
         [collected ? t.next.prepare : t.next.ship, email && t.next.told, days && `${t.delivery_time} ${days_text(days)}`].filter(Boolean).join(' '),
     ].filter(Boolean);
@@ -81,11 +83,11 @@ function HowToPay({order, offered, collected}: Shown) {
     );
 }
 
-function Delivery({order: {delivery = '', delivery_label, status, customer, address_lines, tracking, tracking_url}, offered, collected}: Shown) {
+function Delivery({order: {delivery = '', delivery_label, status, customer, address_lines, tracking, tracking_url, withdrawn_at}, offered, collected}: Shown) {
     return (
         <Fact title={delivery_label ?? delivery_name(delivery)}>
             {collected && <Lines of={offered?.pickup} />}
-            {collected && status === 'open' && <p>{t.name_the_number}</p>}
+            {collected && status === 'open' && !withdrawn_at && <p>{t.name_the_number}</p>}
             {customer?.address && <Lines of={[customer.name ?? '', ...address_lines ?? []]} />}
             {tracking && <p>{t.tracking} {tracking_url ? <a href={tracking_url} rel="noreferrer">{tracking}</a> : <strong>{tracking}</strong>}</p>}
         </Fact>
@@ -106,11 +108,12 @@ function Withdrawal({order}: {order: Order}) {
     };
     if (at) return <Fact title={texts.title}><p role="status">{texts.received(date(at))}</p></Fact>;
     // Without a right of withdrawal, a customer may still stop waiting for a book.
-    if (order.status === 'cancelled' || !(offers_withdrawal() || waits(order.lines))) return null;
+    const is_early = waits(order.lines) || Boolean(order.embargo);
+    if (order.status === 'cancelled' || !(offers_withdrawal() || is_early)) return null;
     return (
         <section class="fact withdrawal">
             <p><button type="button" class="button" aria-expanded={step !== 'closed'} disabled={is_sent} onClick={() => setStep(step === 'closed' ? 'asked' : 'closed')}>{texts.begin}</button></p>
-            {step !== 'closed' && <><p>{(waits(order.lines) ? texts.cancels : t.withdrawal.question)(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
+            {step !== 'closed' && <><p>{(is_early ? texts.cancels : t.withdrawal.question)(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
             <Trouble shown={step === 'waiting'} />
             {step === 'refused' && <Notice kind="warn">{texts.refused}</Notice>}
         </section>
@@ -137,17 +140,19 @@ function Paper({order: {order, key}, name, close}: {order: Order; name: string; 
 
 function Details(shown: Shown) {
     const {order, collected} = shown;
-    const {customer, refunded = 0, refunds = []} = order, price = prices_in(order);
-    const is_failed = refunds.at(-1)?.failed;
+    const {customer, refunded_to = [], refunds = []} = order, price = prices_in(order);
+    const is_failed = refunds.at(-1)?.failed, waiting = refunds.filter(is_waiting);
     const has_delivery = order.delivery && order.status !== 'cancelled' && (collected || customer || order.tracking);
     return (
         <div class="facts">
             {order.status === 'open' && !order.withdrawn_at && <NextSteps {...shown} />}
             {order.status === 'cancelled' && <Fact title={t.states.cancelled}><p>{order.payment === 'unpaid' ? t.cancelled_unpaid : t.cancelled}</p></Fact>}
             {order.due !== undefined && <HowToPay {...shown} />}
-            {(refunded > 0 || is_failed) && (
+            {(refunded_to.length > 0 || is_failed) && (
                 <Fact title={t.refund}>
-                    {refunded > 0 && <p>{(order.payment_method === 'stripe' ? t.refunded_online : t.refunded)(price(refunded))}</p>}
+                    {refunded_to.map(({method, amount, last4}, at) =>
+                        <p key={at}>{last4 ? t.refunded_to_card(price(amount), last4) : (method === 'stripe' && waiting.length === 0 ? t.refunded_online : t.refunded)(price(amount))}</p>)}
+                    {waiting.map(({id, amount}) => <Notice key={id} kind="info">{t.refund_waits(price(amount))}</Notice>)}
                     {is_failed && <Notice kind="warn">{t.refund_failed(price(refunds.at(-1)!.amount))}</Notice>}
                 </Fact>
             )}

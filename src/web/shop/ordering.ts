@@ -8,7 +8,7 @@ import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
 import {fields_of, has_checkout, load_choices, part_of} from './choices';
-import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, empty_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
+import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, change_form, clear_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
 
 export type Ordering =
     | {state: 'idle'}
@@ -16,7 +16,10 @@ export type Ordering =
     | {state: 'leaving'; url: string} ///< for Stripe's page
     | {state: 'ordered'; order: number; key: string}
     | {state: 'refused'; problem: Problem; total: number; is_certain: boolean} ///< `total` was accepted; `is_certain`: there is no order
-    | {state: 'expired' | 'given_up' | 'forgotten'};
+    | {state: Dropped};
+
+/** `declined`: the customer has paid, but the bank has refused. */
+type Dropped = 'expired' | 'declined' | 'given_up' | 'forgotten';
 
 export const ordering = signal<Ordering>({state: 'idle'});
 
@@ -71,7 +74,7 @@ function body_of({form: filled, quote}: Attempt) {
         payment: filled.payment,
         expected_total: quote.total,
         code: quote.code,
-        gift_card: quote.gift_card?.amount ? filled.gift_card : undefined,
+        ...quote.gift_card?.amount && {gift_card: filled.gift_card, expected_gift_card: quote.gift_card.amount},
         customer: {name, email, phone, note, billing, ...filled.country && {address: {...address, country: filled.country}}},
     };
 }
@@ -106,7 +109,7 @@ async function send(sent: Attempt) {
         attempt.value = null;
     }
     const made = orders.value.find(order => order.key === key);
-    if (made) form.value = empty_form;
+    if (made) clear_form();
     ordering.value = made ? {state: 'ordered', order: made.order, key} : {state: 'idle'};
 }
 
@@ -122,7 +125,8 @@ function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal
 }
 
 function accept(checkout: Checkout, key: string) {
-    const payment = {checkout: checkout.checkout, key, lines: by_item(checkout.lines), is_sent: false};
+    const lines = by_item(checkout.lines).map(({list_cost, ...line}) => ({...line, cost: list_cost ?? line.cost}));
+    const payment = {checkout: checkout.checkout, key, lines, code: checkout.code, is_sent: false};
     const url = checkout.payment_url;
     if (checkout.status === 'open') {
         payments.value = [payment, ...others(payment)];
@@ -147,17 +151,18 @@ function take_from_cart(lines: Line[]) {
 
 /** The checkout is ordered or expired. */
 function close(payment: Payment, {order, total, lines}: Checkout) {
-    if (order === undefined) return drop(payment, 'expired');
+    if (order === undefined) return drop(payment, payment.is_sent ? 'declined' : 'expired');
     remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: by_item(lines).map(full_title)});
     if (!payment.is_sent) take_from_cart(payment.lines);
     payments.value = others(payment);
-    form.value = empty_form;
+    clear_form();
     ordering.value = {state: 'ordered', order, key: payment.key};
 }
 
-function drop(payment: Payment, state: 'expired' | 'given_up' | 'forgotten') {
-    if (payment.is_sent && state === 'expired') payment.lines.forEach(add_to_cart);
+function drop(payment: Payment, state: Dropped) {
+    if (state === 'declined') payment.lines.forEach(add_to_cart);
     else set_lines(cart.value.lines); // for a new key
+    if (payment.code && !form.value.code) change_form({code: payment.code});
     payments.value = others(payment);
     ordering.value = {state};
 }
@@ -167,7 +172,7 @@ export function mark_sent(payment: Payment) {
     if (as_stored(payment)?.is_sent !== false) return;
     take_from_cart(payment.lines);
     payments.value = [{...payment, is_sent: true}, ...others(payment)];
-    form.value = empty_form;
+    clear_form();
 }
 
 /** The checkout while it is open. Otherwise the payment leaves `payments`. Throws when the shop does not answer. */

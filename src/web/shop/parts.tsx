@@ -3,7 +3,7 @@ import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Quote} from '../common/api';
 import {Cover} from '../common/cover';
-import {added_tax, full_title, saving_of} from '../common/order';
+import {added_tax, by_item, full_title, saving_of} from '../common/order';
 import {Notice} from '../common/parts';
 import {request} from '../common/request';
 import {Currency, locale, prices_in, rate_text} from '../common/settings';
@@ -70,11 +70,13 @@ const WithBook = ({item, draw}: {item: number; draw: (book?: Book) => preact.JSX
 
 const today_in = (timeZone = 'UTC') => new Date().toLocaleDateString('sv', {timeZone}); // Swedish writes 2027-04-15
 
+export const day_text = (day: string) => new Date(day).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'});
+
 /** In the words of the book's page. */
 function arrival_text(arrives: string, time_zone?: string) {
     const [least, most] = arrives.split('-'), today = today_in(time_zone);
     if (/^\d+(-\d+)?$/.test(arrives)) return most && most !== least ? t.to_order_within(least!, most) : t.to_order_in(least!);
-    return /^\d/.test(arrives) && arrives >= today ? t.preorder(new Date(arrives).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})) : t.on_order;
+    return /^\d/.test(arrives) && arrives >= today ? t.preorder(day_text(arrives)) : t.on_order;
 }
 
 interface WaitingLine { quantity: number; waiting?: number; arrives?: string }
@@ -93,6 +95,7 @@ interface Amounts extends Currency {
     total: number;
     reduced_total?: number;
     gift_card?: {last4: string; amount: number}; ///< the card and the amount that it pays; only in a quote or a checkout
+    due?: number;
     payments?: {last4?: string; amount?: number}[];
     delivery?: string;
     delivery_label?: string;
@@ -117,7 +120,7 @@ export function Bill(amounts: Amounts) {
     return (
         <div class="bill" aria-busy={is_stale}>
             <ul>
-                {lines.map(({item, title, variant, cost, list_cost = cost, quantity, waiting, arrives, returned = 0}, at) => {
+                {(saved > 0 ? by_item(lines) : lines).map(({item, title, variant, cost, list_cost = cost, quantity, waiting, arrives, returned = 0}, at) => {
                     const seen = before.find(line => line.item === item), former = seen?.cost ?? list_cost, each = saved > 0 ? Math.max(list_cost, cost) : cost;
                     const draw = (book?: Book) => (
                         <li>
@@ -141,7 +144,7 @@ export function Bill(amounts: Amounts) {
                 {!amounts.is_subtotal && [added && row(added.label, price(added.amount)), row(t.total, price(total), 'sum')]}
                 {reduced === undefined && !added && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
                 {reduced !== undefined && [row(reduced > total ? t.further_tax : t.reductions, price(reduced - total)), row(t.reduced, price(reduced), 'balance')]}
-                {card && [row(t.gift_card.name(card.last4), price(-card.amount)), row(t.owing, price(total - card.amount), 'balance')]}
+                {card && [row(t.gift_card.name(card.last4), price(-card.amount)), row(t.owing, price(amounts.due ?? total), 'balance')]}
                 {paid > 0 && (paid !== total || refunded > 0) && row(t.states.paid, price(paid))}
                 {amounts.payments?.map(({last4, amount = 0}) => last4 && row(t.gift_card.name(last4), price(amount), 'soft small'))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}

@@ -7,7 +7,7 @@ import {go} from '../common/route';
 import {date, price} from '../common/settings';
 import {check_payment, give_up, is_outdated, mark_sent, order_link, ordering} from './ordering';
 import {Bill, TestMark, Trouble} from './parts';
-import {Payment, cart, empty_form, form, orders, payments} from './stored';
+import {Payment, cart, clear_form, orders, payments} from './stored';
 import {t} from './texts';
 
 /** Each request makes the shop ask Stripe, so the pauses grow to this. */
@@ -70,7 +70,7 @@ function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
                     {giving_up === 'failed' && !is_paid && <Notice kind="warn">{t.not_given_up}</Notice>}
                     {!is_paid && (
                         <p class="buttons">
-                            {checkout.payment_url && !is_replaced && <a class="button main" href={checkout.payment_url}>{t.pay(price(checkout.total))}</a>}
+                            {checkout.payment_url && !is_replaced && <a class="button main" href={checkout.payment_url}>{t.pay(price(checkout.due ?? checkout.total))}</a>}
                             <button type="button" class="button" disabled={giving_up === 'sent'} onClick={cancel}>{t.give_up}</button>
                         </p>
                     )}
@@ -84,7 +84,7 @@ function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
 export function PaymentOutcome() {
     const {state} = ordering.use();
     if (state === 'given_up') return <Notice kind="info">{t.given_up}</Notice>;
-    return state === 'expired' || state === 'forgotten' ? <Notice kind="warn">{t[state]}</Notice> : null;
+    return state === 'expired' || state === 'declined' || state === 'forgotten' ? <Notice kind="warn">{t[state]}</Notice> : null;
 }
 
 /** `is_back`: the customer has left Stripe's page without paying. */
@@ -94,7 +94,7 @@ export function PaymentPage({id, is_back}: {id: number; is_back: boolean}) {
     const [was_known] = useState(payment !== undefined);
     const next = order ? order_link(order.order, order.key) : was_known && !payment ? '?checkout' : null;
     useEffect(() => {
-        if (order) form.value = empty_form; // also when another tab has learnt of the order
+        if (order) clear_form(); // also when another tab has learnt of the order
         if (next) go(next, {replace: true});
     }, [next]);
     if (next) return null;

@@ -34,7 +34,7 @@ export interface Bought {
     checkout?: number;
 }
 
-export const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
+const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
 type BillingPart = 'name' | 'tax_number' | 'country' | 'line1' | 'line2' | 'postal_code' | 'city' | 'state';
 /** The fields of the invoice's recipient count only while `billing` is not empty. */
 export type Form = typeof empty_form & Partial<Record<'phone' | 'note' | 'gift_card' | 'code' | 'billing' | `billing_${BillingPart}`, string>>;
@@ -52,6 +52,7 @@ export interface Payment {
     checkout: number;
     key: string;
     lines: Line[];
+    code?: string;    ///< the discount code
     is_sent: boolean; ///< the customer has paid, as far as this page knows, and the lines have left the cart
 }
 
@@ -81,6 +82,25 @@ export const orders = stored<Bought[]>('orders', [], value => Array.isArray(valu
 export const form = stored<Form>('form', empty_form, is_form, 'sessionStorage');
 export const attempt = stored<Attempt | null>('attempt', null, is_attempt);
 export const payments = stored<Payment[]>('payments', [], (value): value is Payment[] => Array.isArray(value) && value.every(is_payment));
+
+/** Tabs share the cart, and so its codes. They pass them on in memory, because a gift card's code must not outlast them. */
+const tabs = new BroadcastChannel(storage_name('codes'));
+const share_codes = () => tabs.postMessage({code: form.value.code, gift_card: form.value.gift_card});
+tabs.onmessage = ({data}: MessageEvent<Partial<Form> | null>) => {
+    if (data) form.value = {...form.value, ...data};
+    else if (form.value.code || form.value.gift_card) share_codes();
+};
+tabs.postMessage(null); // asks for them
+
+export function change_form(changed: Partial<Form>) {
+    form.value = {...form.value, ...changed};
+    if ('code' in changed || 'gift_card' in changed) share_codes();
+}
+
+export function clear_form() {
+    form.value = empty_form;
+    share_codes();
+}
 
 /** Takes over what earlier releases stored under the bare names, which they did only at the path /. Values of another shape
  *  belong to other programs and stay. */
@@ -123,7 +143,7 @@ export const copies = (lines: Line[]) => lines.reduce((sum, line) => sum + line.
 
 export function forget_orders() {
     orders.value = [];
-    form.value = empty_form;
+    clear_form();
     payments.value = payments.value.filter(payment => !payment.is_sent);
     const bare = prefix === '/' && read_storage('orders'); // adopt_bare_names() would bring these back
     if (Array.isArray(bare) && bare.some(is_bought)) localStorage.setItem('orders', JSON.stringify(bare.filter(order => !is_bought(order))));
