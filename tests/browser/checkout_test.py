@@ -274,11 +274,23 @@ class Checkout(unittest.TestCase):
 
     def test_a_refused_repetition_keeps_the_key(self):
         self.to_button('later')
-        self.proxy.faults['POST'].extend([lost, problem(429, 'urn:bookstored:too-many')])
+        self.proxy.faults['POST'].extend([lost, problem(403)])
         self.browser.click(BUTTON)
-        self.browser.find('[role=alert]', 'did not accept this attempt.\nThe shop has reached a limit')
+        self.browser.find('[role=alert]', 'did not accept this attempt.')
         self.browser.click(BUTTON)
         self.the_order()
+
+    def test_a_limit_that_has_ended_refuses_no_longer(self):
+        self.to_button('later')
+        self.addCleanup(self.staff, 'PATCH', '/v1/settings', {'copies_max': 3})
+        self.staff('PATCH', '/v1/settings', {'copies_max': 1})
+        self.add_to_cart(BREAD)
+        self.browser.open('/?checkout')
+        self.browser.click(BUTTON, '€62.90')
+        self.browser.find('[role=alert]', 'The shop has reached a limit')
+        self.staff('PATCH', '/v1/settings', {'copies_max': 2})
+        self.browser.click(BUTTON)
+        self.the_order(6290)
 
     def test_other_details_after_a_lost_answer_do_not_order_again(self):
         self.to_button('later')

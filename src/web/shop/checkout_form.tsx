@@ -192,6 +192,7 @@ function Outcome({quote}: {quote: Quote | undefined}) {
         'urn:bookstored:card-balance': quote ? t.gift_card.changed(price(quote.gift_card?.amount ?? 0), price(quote.due ?? quote.total)) : t.gift_card.spent,
         'urn:bookstored:out-of-stock': waits(quote?.lines) ? t.wait_instead : t.try_again,
         'urn:bookstored:unknown-item': t.try_again,
+        'urn:bookstored:refused-before': t.try_again,
         'urn:bookstored:shop-paused': t.closed,
         'urn:bookstored:too-many': t.too_many,
         'urn:bookstored:stripe-away': t.stripe_away,
@@ -207,9 +208,10 @@ const tax_fields = (filled: Form, offered: CheckoutChoices) => offered.tax_by_ad
 function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     const {delivery, country} = filled;
     const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
-    const {key, lines} = cart.use(), card = filled.gift_card && {gift_card: filled.gift_card, payment: filled.payment};
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place, ...card, code: filled.code || undefined};
-    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, card, filled.code])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+    const {key, lines} = cart.use(), {payment, code, gift_card} = filled;
+    const codes = (code || gift_card) && {payment, code: code || undefined, gift_card: gift_card || undefined}; // both leave Stripe's minimum to pay
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place, ...codes};
+    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, codes])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
 /** Presses "Use" for a discount code and a gift card that are only typed. Returns whether there was one. */

@@ -88,11 +88,13 @@ async function end_without_stripe(failure: unknown, key: string) {
     if (is_released) throw new Refusal({...failure.problem, type: 'urn:bookstored:stripe-away', status: 422});
 }
 
+/** A limit for strangers may last for days, unlike other reasons for 429. The shop remembers it with the key. */
+const is_limit = ({problem}: Refusal) => problem.type.startsWith('urn:bookstored:too-many');
+
 async function send(sent: Attempt) {
     const {key} = sent;
     const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
-    // A limit for strangers may last for days, unlike other reasons for 429.
-    const is_final = ({temporary, problem}: Refusal) => !temporary || problem.type.startsWith('urn:bookstored:too-many');
+    const is_final = (refusal: Refusal) => !refusal.temporary || is_limit(refusal);
     const {answer, refusal} = await send_once({until: sent.since + repeat_ms, is_final, send: async attempts => {
         if (!is_pending()) return null;
         ordering.value = {state: 'sent', attempts};
@@ -113,7 +115,8 @@ async function send(sent: Attempt) {
     ordering.value = made ? {state: 'ordered', order: made.order, key} : {state: 'idle'};
 }
 
-function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal) {
+function refuse({key, form: filled, quote}: Attempt, refusal: Refusal) {
+    const {problem} = refusal, decided = refusal.decided || is_limit(refusal);
     if (attempt.value?.key === key) {
         // Otherwise an earlier attempt may have made the checkout, and only the same key prevents a second one.
         if (decided) set_lines(cart.value.lines);
