@@ -146,6 +146,8 @@ TEST_CASE_METHOD(StripeShop, "a refund that Stripe answers with 500 holds up onl
     shop.guest.key(broken.text("/key"))
         .get("/v1/orders/1")
         .expect(200, R"({"refunds": [{"amount": 200, "pending": true}, {"amount": 300, "pending": true}]})");
+    CHECK_THAT(shop.staff.get("/v1/orders/1/papers/receipt").expect(200).response.body,
+               Catch::Contains("a refund still waits"));
 
     stripe.behaviour().broken_payments = {};
     const bool has_new_leader = GENERATE(false, true);
