@@ -115,7 +115,7 @@ class Matching(ShelfTest):
 
     def test_a_spreadsheet_gets_the_numbers_of_papers_as_text(self):
         order = self.order(self.known())
-        self.ask('POST', f'/v1/orders/{order}/invoices', {})
+        self.ask('POST', f'/v1/orders/{order}/invoices?confirm=incomplete-invoice', {})
         self.ask('POST', f'/v1/orders/{order}/cancellation', {})
         invoice, credit = (f'="{paper["number"]}"' for paper in self.ask('GET', '/v1/invoices')['invoices'])
         _, *rows = csv.reader(self.ctl('export', 'invoices').splitlines())

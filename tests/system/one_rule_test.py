@@ -28,6 +28,8 @@ delivery = post 3.90 DE
 delivery = pickup 0
 tax = books 7
 tax = goods 19
+seller = Quay 2
+tax-number = DE111
 bank-details = IBAN DE00 0000
 '''
 ADDRESS = {'line1': 'Quay 1', 'city': 'Kiel', 'postal_code': '24103', 'country': 'DE'}
@@ -74,7 +76,7 @@ STORIES = {
         Step('cancel', 'cancel', {}, refused='order-state'),
         REFUND_MAP, UNDO, LOWER_MAP,
         Step('refund', 'return --money-only --refund=3.00', {'lines': [], 'refund': 300}),
-        Step('undo_refund', 'return --undo-refund=REFUND'),
+        UNDO,
         Step('write_off', 'adjust write-off', {'write_off': True}),
         Step('erase', 'erase')]),
     'a book that has left the order': Story([BOOK, MAP], [
@@ -82,7 +84,9 @@ STORIES = {
         Step('return', f'return {MAP} --refund=11.90', {'lines': [{'item': MAP, 'quantity': 1}], 'refund': 1190}),
         LOWER_MAP._replace(refused='too-much-money'), REFUND_MAP._replace(refused='too-much-money'),
         Step('pay_more', 'paid --amount=1.00', {'amount': 100}),
-        Step('erase', 'erase', asked='open-order')]),
+        Step('undo_refund', 'return --undo-refund=REFUND'),
+        Step('erase', 'erase', asked='open-order'),
+        Step('invoice', 'invoice', {}, asked='incomplete-invoice')]),
     'a withdrawal': Story([BOOK], [
         PAY, SHIP, WITHDRAW,
         Step('return', 'return --refund=later', {'refund': 'later'}), UNDO,

@@ -22,7 +22,7 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
          {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1}, {'id': 4, 'title': 'Card', 'topic': 'goods', 'cost': 350, 'stock': 0, 'untracked': True},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
-SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\nimages-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\nimages-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nseller = Quay 2\ntax-number = DE1\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
 LINES = {'lines': [{'item': 1}]}
 CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
 CHECKOUT = {**LINES, 'delivery': 'post', 'payment': 'later', 'customer': CUSTOMER}

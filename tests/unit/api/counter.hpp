@@ -12,6 +12,7 @@ inline const std::string settings =
     "url = https://books.example\ndelivery = pickup 0\ndelivery = post 3.90 DE AT\ntax = books 7\ntax = "
     "books 10 AT\ntax = goods 19\n";
 inline const std::string test_key = "sk_test_stand_in";
+inline const std::string any_invoice = "?confirm=incomplete-invoice";
 inline const std::string book_and_map = R"({"lines": [{"item": 1}, {"item": 2}]})";
 
 /// The steps concern the order that was placed last.
@@ -39,8 +40,9 @@ struct Counter {
         return made;
     }
     Answer by_card(const std::string& changes) { return place(merged(changes, R"({"payment": "stripe"})")); }
+    /// The settings have no seller, so a step without a query confirms an incomplete invoice.
     Answer post(const std::string& step, std::string_view body = {}) const {
-        return shop.staff.post(path + "/" + step, body);
+        return shop.staff.post(path + "/" + step + (step.contains('?') ? "" : any_invoice), body);
     }
     Answer shows(std::string_view pattern, Where where = Where::current()) {
         shop.settle();

@@ -80,7 +80,7 @@ struct NamedOrders {
 
     void place(std::string_view name) const {
         shop.staff
-            .post("/v1/checkouts",
+            .post("/v1/checkouts?confirm=incomplete-invoice",
                   cart(filled(R"({"delivery": "pickup", "customer": {"name": $, "phone": "1"}})", name)))
             .expect(201);
     }

@@ -12,7 +12,9 @@
 
 namespace bookstore::api::ledger_test {
 
-const std::string settings = pay_later + "payment = stripe\ndelivery = post 3.90 IT\ntax = books 10 IT\n";
+const std::string settings =
+    pay_later +
+    "payment = stripe\ndelivery = post 3.90 IT\ntax = books 10 IT\nseller = Markt 1\ntax-number = DE1\n";
 const std::string books = R"({"id": 1, "title": "A book", "topic": "t", "cost": 1070, "stock": 9000}
     {"id": 2, "title": "A map", "topic": "t", "cost": 1190, "stock": 9000, "tax_class": "gifts"})";
 const std::string report = "/v1/reports/sales?from=2026-01-31&to=2027-03-01&by=";

@@ -119,7 +119,7 @@ TEST_CASE_METHOD(Desk, "free orders, counter sales and tests get fitting words",
             .expect(201);
     CHECK(mail() == last);
     staff.get("/v1/mails").expect(200, R"({"total": 0})");
-    change("3/invoices");
+    change("3/invoices?confirm=incomplete-invoice");
     CHECK_THAT(paper("2026-0001", 3), Contains("7% tax: €0.70 (net €10.00"));
     CHECK_THAT(paper("slip", 4), Contains("Phone: 0228 1") && Contains("1 copy in all"));
 
@@ -186,7 +186,8 @@ TEST_CASE("a customer hears of a lapsed order, and of its reopening", "[api][pap
 }
 
 TEST_CASE_METHOD(Desk, "a key opens its own receipt and invoice, and no slip", "[api][papers]") {
-    change("1/invoices", R"({"billing": {"name": "Leeds Library", "tax_number": "GB999"}})");
+    change("1/invoices?confirm=incomplete-invoice",
+           R"({"billing": {"name": "Leeds Library", "tax_number": "GB999"}})");
     CHECK_THAT(customer.get("/v1/orders/1/papers/2026-0001").expect(200).response.body,
                Contains("Leeds Library") && Contains("GB999"));
     CHECK(customer.get("/v1/orders/1/papers/receipt").expect(200).header("Cache-Control") == "no-store");

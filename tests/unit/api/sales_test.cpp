@@ -889,7 +889,7 @@ TEST_CASE_METHOD(Clerk, "an order is found by its book and by a telephone number
 }
 
 TEST_CASE("the catalog alone answers a sale, with the order that the order group then has", "[api][sales]") {
-    Clerk clerk(GENERATE("", "seller = The Shop\ninvoices = always\n"));
+    Clerk clerk(GENERATE("", "seller = The Shop\ntax-number = DE1\ninvoices = always\n"));
     const std::string body = merged(book_and_map, R"({"discount": {"percent": "10"}, "tendered": 5000})");
     clerk.shop.kill("order-0");
     const Answer first = clerk.offer(body, "once").expect(201);

@@ -136,7 +136,7 @@ TEST_CASE("a clerk reads only the latest closing of a till", "[api][staff][till]
 
 TEST_CASE("no route shows a person the key, code or token of another", "[api][staff]") {
     const std::string role = GENERATE("staff", "owner");
-    Shop shop({.settings = with_mail + "[checkout]\npayment = stripe\n",
+    Shop shop({.settings = with_mail + "[checkout]\npayment = stripe\nseller = Markt 1\ntax-number = DE1\n",
                .books = "id,title,topic,price,stock\n1,Tides,sea,10.00,1000",
                .webhook = true});
     shop.outside.mail_server = [](const std::string& to) {

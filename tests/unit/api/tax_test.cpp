@@ -22,7 +22,7 @@ struct Massachusetts : Counter {
     Massachusetts() {
         shop.staff.patch("/v1/books/1", R"({"cost": 1000})").expect(200);
         shop.staff
-            .patch("/v1/settings", R"({"prices": "without-tax",
+            .patch("/v1/settings", R"({"prices": "without-tax", "seller": ["1 Pond Rd"],
             "deliveries": [{"name": "pickup", "price": 0}, {"name": "post", "price": 500, "countries": ["US", "CA", "ES"]}],
             "taxes": [{"class": "books", "rate": "6.25"}, {"class": "books", "rate": "0", "countries": ["*"]},
                       {"class": "books", "rate": "6.25", "countries": ["us-ma"], "shipping": false},
@@ -634,7 +634,8 @@ TEST_CASE_METHOD(Counter, "a plain purchase records the rates of the file, and t
     shop.staff.get("/v1/orders/2").expect(200, R"({"tax": null})");
 }
 
-TEST_CASE_METHOD(Counter, "an address in a country without a rate flags its order", "[api][tax]") {
+TEST_CASE_METHOD(Counter, "an address is corrected only to a country with a delivery and a rate",
+                 "[api][tax]") {
     const std::string rates = R"({"taxes": [{"class": "books", "rate": "7", "countries": ["DE", "AT")";
     shop.staff
         .patch("/v1/settings",
@@ -644,8 +645,13 @@ TEST_CASE_METHOD(Counter, "an address in a country without a rate flags its orde
     shop.staff.get("/v1/orders/1").expect(200, R"({"tax": null})"); // and not 0 %
     place(R"({"delivery": "post"})");
     const std::string to_france = R"({"address": {"country": "FR"}})";
-    shop.staff.patch(path + "/customer", to_france).expect(200, R"({"flags": ["no_tax_rate"]})");
-    shop.staff.patch("/v1/settings", rates + R"(, "FR"]}]})").expect(200);
+    shop.staff.patch(path + "/customer", to_france).expect(400, R"({"type": "urn:bookstored:not-served"})");
+    shows(R"({"country": "DE", "customer": {"address": {"country": "DE"}}})");
+    shop.staff
+        .patch("/v1/settings",
+               rates + R"(, "FR"]}], "deliveries": [{"name": "far", "price": 900, "countries": ["FR"]}]})")
+        .expect(200);
+    shop.settle();
     shop.staff.patch(path + "/customer", to_france).expect(200, R"({"flags": null, "tax": [{"rate": "7"}]})");
 }
 

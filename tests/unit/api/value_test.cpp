@@ -467,7 +467,8 @@ TEST_CASE("no answer, page, paper, mail or webhook for others than the staff has
     see(made);
     owner.post("/v1/orders/1/payment").expect(200);
     owner.post("/v1/orders/1/shipment").expect(200);
-    const std::string invoice = owner.post("/v1/orders/1/invoices").text("/number");
+    const std::string invoice =
+        owner.post("/v1/orders/1/invoices?confirm=incomplete-invoice").text("/number");
     shop.run_for(base::seconds(5));
     for (const std::string& target : std::vector<std::string>{
              "/", "/?book=1", "/?topic=sea", "/?q=tides", "/lookup?item=1", "/search?topic=sea", "/v1/books",
