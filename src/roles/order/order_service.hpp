@@ -18,6 +18,7 @@
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
+#include "roles/group/debug_log.hpp"
 #include "roles/order/journal_reader.hpp"
 
 namespace bookstore::roles::order {
@@ -92,7 +93,7 @@ private:
 
     base::Scheduler& scheduler_;
     PurchaseBackends& backends_;
-    std::array<prometheus::Counter*, 8> finished_; ///< by result
+    std::array<prometheus::Counter*, purchase_results.size()> finished_; ///< by result
     ConcurrencyLimit limit_{in_flight_max};
     std::size_t in_flight_ = 0;
 };
