@@ -34,7 +34,7 @@ class GiftCards(counter_test.AtTheCounter):
         office.click('a.button[href*="print="]')
         self.paper('card-paper', '50.00', code[:4])
         office.open(f'/office?order={first}&action=undo')
-        office.find('.action .notice', 'together: Cash €70.00.')
+        office.find('.action .notice', 'back: Cash €70.00.')
         office.find('.action .notice', f'{code[-4:]} loses €50.00.')
 
         self.open_counter()
