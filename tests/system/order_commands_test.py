@@ -14,6 +14,7 @@ delivery = pickup 0
 tax = books 7
 unpaid-per-client-max = 1
 '''
+ANY_INVOICE = '--confirm=incomplete-invoice'
 BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 750, 'stock': 100}]
 
 
@@ -66,7 +67,7 @@ class OrderCommands(unittest.TestCase):
                 (['orders', '--find=ANN'], f'CUSTOMER\n +{number} [^\n]*Ann\n$'),
                 (['slip', '--to-pack'], 'Ann.*Tides'),
                 (['ready', number], 'open, unpaid, ready\n'),
-                (['invoice', number, 'name=School', 'tax_number=DE9'], r'School.*DE9.*-0001.*22\.50'),
+                (['invoice', number, 'name=School', 'tax_number=DE9', ANY_INVOICE], r'School.*DE9.*-0001.*22\.50'),
                 (['return', number, '1'], r'credit +\d+-0002, -7\.50\n.*customer owes +15\.00\n'),
                 (['paid', number, '--amount=10.00', '--method=cash'], r'open, unpaid.*customer owes +5\.00\n'),
                 (['paid', number, '--amount=50.00'], r'overpaid.*shop owes +45\.00\n'),
@@ -102,8 +103,8 @@ class OrderCommands(unittest.TestCase):
                 (['undo', number, '--key=slip'], r'customer owes +3\.00\n'),
                 (['journal', f'--order={number}'], r'order\.undone .*write_off of entry'),
                 (['adjust', number, 'write-off'], 'open, written off'),
-                (['invoice', number, 'name=Shcool'], r'Shcool.*10\.00'),
-                (['invoice', number, '--replace', 'name=School'], r'School.*10\.00'),
+                (['invoice', number, 'name=Shcool', ANY_INVOICE], r'Shcool.*10\.00'),
+                (['invoice', number, '--replace', 'name=School', ANY_INVOICE], r'School.*10\.00'),
                 (['export', 'invoices'], r',School,'),
                 (['cancel', number, '--refund-later'], r'shop owes +10\.00\n'),
                 (['orders', '--owed'], f' {number} .*Ben'),
