@@ -34,9 +34,9 @@ class CounterCommands(unittest.TestCase):
         self.follow(
             (order, r'due +30 days.*exempt +Public.*reference +PO-1.*total +32\.39'),
             (order, '^Order 2 '),
-            ('ship 1', r'invoice +\d+-0001, 32\.39'),
+            ('ship 1 --confirm=incomplete-invoice', r'invoice +\d+-0001, 32\.39'),
             ('customer 2 reference=PO-2', 'reference +PO-2'),
-            ('ship 2', r'invoice +\d+-0002'),
+            ('ship 2 --confirm=incomplete-invoice', r'invoice +\d+-0002'),
             ('statement 1', r'PO-1.*PO-2.*Total: €64\.78'),
             ('paid 1 2', r'^Order 1: paid 32\.39\nOrder 2: paid 32\.39\n$'),
             ('counter 1 --code=spring --tax-exempt=Library --pay=cash', r'code +Spring.*total +16\.99'),

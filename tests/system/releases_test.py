@@ -201,6 +201,8 @@ class Level8(Level7):
                 added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
                          'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
+                if 'undo' in order['actions'] and 'undo_refund' not in order['actions']:    # 0.7.0: no half step
+                    former['actions'] = [action for action in former['actions'] if action != 'undo_refund']
                 if former['test']:      # since 0.6.0, a test order takes no other money
                     former['actions'] = [action for action in former['actions'] if action != 'pay_more']
             self.assertEqual(without_later_members(former), order)
@@ -214,7 +216,8 @@ class Level8(Level7):
         for order in shown['checkouts']:
             if order['status'] == 'completed' and not order.get('invoices'):
                 path = f'/v1/orders/{order["order"]}'
-                invoice = shop.post(f'{path}/invoices', headers={'Idempotency-Key': f'invoice{path}'})
+                invoice = shop.post(f'{path}/invoices?confirm=incomplete-invoice',
+                                    headers={'Idempotency-Key': f'invoice{path}'})
                 self.assertEqual(order['total'] - order['refunded'], invoice.json().get('total'), invoice.text)
                 if order['payment'] == 'unpaid':
                     shop.post(f'{path}/payment', headers={'Idempotency-Key': f'pay{path}'})

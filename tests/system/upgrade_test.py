@@ -25,6 +25,8 @@ currency = EUR
 [checkout]
 payment = later, stripe
 delivery = post 3.90 DE
+seller = Quay 2
+tax-number = DE1
 tax = books 7
 url = http://127.0.0.1
 mails-per-address-max = 0

@@ -189,7 +189,8 @@ TEST_CASE_METHOD(Counter, "a corrected country changes the tax and the invoice, 
     post("ready").expect(409);
     post("payment").expect(200, R"({"country": "DE"})");
     post("invoices").expect(201);
-    shop.staff.patch(path + "/customer", R"({"address": {"country": "AT", "city": "Wien"}})").expect(200, R"({
+    shop.staff.patch(path + "/customer" + any_invoice, R"({"address": {"country": "AT", "city": "Wien"}})")
+        .expect(200, R"({
         "total": 1460, "country": "AT", "tax": [{"rate": "10", "amount": 133}], "lines": [{"tax_rate": "10"}],
         "invoices": [{"tax": [{"amount": 96}]}, {"tax": [{"amount": -96}]}, {"tax": [{"amount": 133}]}]})");
     reports(R"({"takings": 1460, "tax": 133})");

@@ -12,7 +12,9 @@ const std::string by_post = R"({"delivery": "post"})";
 struct Desk : counter::Counter {
     Desk() : Counter(mail_section) {}
 
-    Answer correct(std::string_view patch) const { return shop.staff.patch(path + "/customer", patch); }
+    Answer correct(std::string_view patch) const {
+        return shop.staff.patch(path + "/customer" + counter::any_invoice, patch);
+    }
     std::string paper(const std::string& name) const {
         return shop.staff.with("Accept", "text/plain")
             .get(path + "/papers/" + name)

@@ -16,7 +16,7 @@ import support.shop
 from support.http import Connection
 
 SETTINGS = ('[shop]\ncurrency = EUR\n[storage]\nscrub-kb-s = 0\n[checkout]\npayment = later\n'
-            'url = https://books.example\nseller = The Bench Bookshop\ndelivery = pickup 0\n'
+            'url = https://books.example\nseller = The Bench Bookshop\ntax-number = DE1\ndelivery = pickup 0\n'
             'delivery = post 3.90 DE AT\ntax = books 7\ntax = goods 19\nkeep-customers-days = 0\n'
             'copies-max = 0\nunpaid-per-client-max = 0\nunpaid-max = 0\n')
 BATCH, YEAR_S, COMMAND_TIMEOUT_S = 500, 365 * 86_400, 600

@@ -34,6 +34,10 @@ def order(*steps: str) -> Value:
     return lambda h: h.order(*steps)
 
 
+def addressed_order(h: History) -> int:
+    return h.order(customer={'name': 'Ann', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}})
+
+
 def old_order(h: History) -> int:
     return h.random.randint(1, h.orders)
 
@@ -198,12 +202,12 @@ ROUTES = [
     route('POST /v1/checkouts', body=History.cart),
     route('GET /v1/checkouts/{id}', created('/v1/checkouts', History.cart, 'checkout')),
     route('POST /v1/sales', body=History.sale),
-    *(route(f'POST /v1/orders/{{number}}/{step}', order(), {})
-      for step in ('payment', 'ready', 'cancellation', 'invoices')),
+    *(route(f'POST /v1/orders/{{number}}/{step}', order(), {}) for step in ('payment', 'ready', 'cancellation')),
+    route('POST /v1/orders/{number}/invoices', addressed_order, {}),
     route('DELETE /v1/orders/{number}/payment', order('payment')),
     route('POST /v1/order-payments', body=lambda h: {'orders': [h.order() for _ in range(10)]}),
-    route('GET /v1/orders/{number}/statement', order('invoices')),
-    command('statement X', order('invoices')),
+    route('GET /v1/orders/{number}/statement', order('invoices?confirm=incomplete-invoice')),
+    command('statement X', order('invoices?confirm=incomplete-invoice')),
     route('POST /v1/orders/{number}/shipment', order('payment'), {}),
     route('PATCH /v1/orders/{number}/shipment', shipped, {'tracking': 'T-1'}),
     route('POST /v1/orders/{number}/returns', shipped, {'refund': 1070}),
@@ -261,7 +265,8 @@ COMMANDS = [
         'restock X -1', 'count X 1000000', 'supplier-return X')),
     *(command(line, created('/v1/books', History.new_book, 'id')) for line in ('price X 1200', 'unlist X')),
     *(command(f'{name} X', old_order) for name in ('order', 'receipt')),
-    *(command(line, order()) for line in ('paid X', 'ready X', 'cancel X', 'invoice X', 'customer X phone=0221')),
+    *(command(line, order()) for line in ('paid X', 'ready X', 'cancel X', 'customer X phone=0221')),
+    command('invoice X', addressed_order),
     *(command(line, shipped) for line in ('return X --refund=suggested', 'undo X', 'erase X')),
     command('adjust X write-off', order()),
     command('ship X', order('payment')),
