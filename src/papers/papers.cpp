@@ -101,6 +101,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
     };
     values["card_payments"] = on_cards(order.payments);
     values["card_refunds"] = on_cards(shop::refunds_by_way(order));
+    values["refund_waits"] = std::ranges::contains(shop::flags_of(order), "refund_waiting");
     values["due"] = shop::amount_due(order);
     values["owed"] = amount_owed(order);
 }
