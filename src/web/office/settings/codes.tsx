@@ -26,11 +26,16 @@ function Sample({row}: {row: CodeRow}): JSX.Element {
     return <p class="code-sample" role="status">{current && value && <strong>{words.sample(price(cost), price(value.lines[0]!.cost))}</strong>}</p>;
 }
 
+/** A comma separates topics, unless the shop has a topic with this comma. */
+const one_on_each_line = (typed: string, known: string[]): string =>
+    typed.split('\n').map(line => known.some(topic => topic.toLowerCase() === line.trim().toLowerCase()) ? line : line.replace(/ *, */g, '\n')).join('\n');
+
 function CodeCard({index, form: {codes, taxes}, mistakes}: Section & {index: number}): JSX.Element {
     const row = codes[index]!, path = `codes.${index}`, classes = [...new Set([...taxes.map(tax => tax.class), ...row.except_tax_classes])];
+    const known = useAnswer<{topics: string[]}>('v1/topics?limit=1000').value?.topics;
     const change = (members: Partial<CodeRow>): void => edit('codes', codes.map(other => other === row ? {...row, ...members} : other));
     const text = (member: CodeText, hint: string, problem = mistakes[`${path}.${member}`]): JSX.Element => (
-        <Field name={`${path}.${member}`} label={words.fields[member]} hint={hint} value={row[member]} problem={problem} lines={member === 'topics' ? 2 : undefined} change={typed => change({[member]: typed})} />
+        <Field name={`${path}.${member}`} label={words.fields[member]} hint={hint} value={row[member]} problem={problem} change={typed => change({[member]: typed})} />
     );
     const day = (member: 'from' | 'until'): JSX.Element => (
         <div class="labelled">
@@ -53,7 +58,8 @@ function CodeCard({index, form: {codes, taxes}, mistakes}: Section & {index: num
                 {text('minimum', words.minimum_hint)}
             </div>
             <div class="row">{day('from')}{day('until')}</div>
-            {text('topics', words.topics_hint)}
+            <Field name={`${path}.topics`} label={words.fields.topics} hint={words.topics_hint} value={row.topics} problem={mistakes[`${path}.topics`]} lines={2}
+                change={topics => change({topics})} onBlur={() => { if (known && row.topics.includes(',')) change({topics: one_on_each_line(row.topics, known)}); }} />
             {classes.map(name => <Switch key={name} name={`${path}.except.${name}`} label={words.except(name)} hint="" checked={row.except_tax_classes.includes(name)} change={on => except(name, on)} />)}
             <Mistake text={Object.entries(mistakes).find(([field]) => field.startsWith(`${path}.except_tax_classes`) || field.startsWith(`${path}.topics.`))?.[1]} />
             <Sample row={row} />
