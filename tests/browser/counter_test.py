@@ -383,6 +383,48 @@ class Sales(AtTheCounter):
         self.open_counter()
         self.assertEqual([], office.all('.scanned li, .counter .notice'))
 
+    def test_a_sale_with_a_payment_waits_for_its_clerk(self) -> None:
+        office = self.office
+        self.add('Half Paid', 4000, isbn=isbn(41))
+        self.add('Only Looked At', isbn=isbn(42))
+        self.open_counter()
+        office.scan(isbn(41))
+        self.total('€40.00')
+        office.fill(received='15')
+        office.click(SELL, 'Card')
+        office.run('sessionStorage.clear()')    # as closing the tab does
+        office.refresh()
+        office.find('.due', 'Still to pay: €25.00')
+        office.click('button', 'Park this sale')
+        office.scan(isbn(42))
+        self.total('€10.70')
+        office.run('window.confirm = () => true')
+        office.click('button', 'Sign out')
+        office.find('.sign-in')
+        self.join('Bea', 'staff')
+        self.open_counter()
+        self.assertEqual([], office.all('.scanned li, .counter .notice'))
+        self.join('Ann', 'owner')
+        self.open_counter()
+        self.assertRegex(office.find('.notice', 'Half Paid').text, 'Paid so far: Card.* €15.00')
+        self.assertEqual([], office.all('.scanned li'))
+        self.look('parked')
+        office.click('button', 'Switch to that sale')
+        office.find('.due', 'Still to pay: €25.00')
+
+    def test_a_barcode_as_the_amount_handed_over_is_questioned(self) -> None:
+        office, item = self.office, self.add('Small Change', isbn=isbn(43))
+        self.open_counter()
+        office.scan(isbn(43))
+        for typed, answer, stock in ('50123452', 'No', 9), ('', 'Yes', 8):
+            self.total('€10.70')
+            office.click('[name=received]')
+            office.scan(typed, gap_ms=120)      # a slow scanner; after No, the field still has the number
+            office.find('.asking', 'really handed over €50,123,452.00?')
+            office.click('.asking button', answer)
+            office.find('.scanned li' if answer == 'No' else '.notice .figure')
+            self.assertEqual(stock, self.stock(item))
+
     def test_a_count_without_a_network_asks_again_for_a_book_that_was_sold(self) -> None:
         office, sold = self.office, self.add('Gone', stock=3, isbn=isbn(35))
         self.add('Untouched', isbn=isbn(36))

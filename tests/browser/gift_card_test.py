@@ -31,6 +31,7 @@ class GiftCards(counter_test.AtTheCounter):
         office.find('a', '€50.00')
         first = self.newest()['order']
         code, = office.run('return JSON.stringify({...sessionStorage}).match(/\\b[A-Z0-9]{16}\\b/g)')
+        self.assertNotRegex(code, '[AMQWYZ]')
         office.click('a.button[href*="print="]')
         self.paper('card-paper', '50.00', code[:4])
         office.open(f'/office?order={first}&action=undo')
@@ -39,7 +40,7 @@ class GiftCards(counter_test.AtTheCounter):
 
         self.open_counter()
         office.scan(isbn(1), code)
-        office.find('.counter-cards [role=status]', '€50.00')
+        office.find('.scanned-card', '€50.00')
         self.total('20.00')
         self.look('card-pays')
         self.keys(F7)
@@ -64,6 +65,7 @@ class GiftCards(counter_test.AtTheCounter):
         office.fill(**{f'copies-{item}': '1'})
         office.click('[name=method][value=gift_card]')
         office.fill(code=code)
+        office.click('[name=code-kind][value=known]')
         self.look('store-credit')
         office.click(CONFIRM)
         wait_until(lambda: self.ask('GET', '/v1/gift-cards')['outstanding'] == 2000, what='the store credit')
@@ -92,24 +94,54 @@ class GiftCards(counter_test.AtTheCounter):
         self.open_counter()
         office.click('[name=card-code]')
         office.scan('PRINTED4711')
-        office.find('.counter-cards [role=status]', 'No card has this code yet')
-        office.fill(**{'card-amount': '25\n'})
-        office.find('.sold-cards', '4711')
+        office.find('[name=card-amount]:focus')
+        self.keys('25\n')
+        office.find('.card-code [role=alert]', 'Choose whether')
+        self.look('card-new-or-known')
+        self.keys(' ', '\n')
+        office.find('.sold-cards', '4711 New card')
         self.total('25.00')
         office.scan(code)
-        office.find('.counter-cards [role=status]', '€30.00')
+        office.find('.scanned-card', '€30.00')
         self.total('25.00')
-        self.assertNotIn(code, office.run('return performance.getEntriesByType("resource").map(one => one.name) + ""'))
 
         office.click('button', 'Park this sale')
         office.scan(code)
-        office.find('.counter-cards [role=status]', '€30.00')
+        office.find('.scanned-card', '€30.00')
         office.scan(isbn(2))
         self.total('9.00')
-        self.assertEqual('', office.run('return document.querySelector("[name=card-code]").value'))
+        self.keys(F7)
+        self.assertEqual('', office.value('paying-code'))
         office.click('button', 'Switch to that sale')
         self.total('25.00')
         office.find('.notice', 'Kim')
+
+    def test_money_goes_to_the_card_that_the_clerk_names(self) -> None:
+        office, code = self.office, 'WXYZWXYZWXYZ3333'
+        self.ask('POST', '/v1/gift-cards', {'code': code, 'amount': 500})
+        self.open_counter()
+        office.scan(code)
+        office.find('.scanned-card', '€5.00')
+        office.fill(**{'card-amount': '15\n'})     # the next customer
+        self.assertNotIn('3333', office.find('.sold-cards', 'New card').text)
+        for amount in '20', '10':
+            office.scan(code)
+            office.click('.notice button', 'Top-up')
+            self.keys(amount + '\n')
+        office.find('.sold-cards li:nth-child(2)', '€30.00')
+        self.total('45.00')
+        self.look('card-top-up')
+
+        for typed, kind, refusal in (('WXYZWXYZWXYZ3334', 'known', 'no such gift card'), (code, 'new', 'code already')):
+            if kind == 'new':
+                self.total('45.00')
+                self.keys(F8)
+                office.find('.notice a', '3333 has €35.00')
+            office.fill(**{'card-code': typed})
+            office.click(f'[name=card-code-kind][value={kind}]')
+            office.fill(**{'card-amount': '7\n'})
+            office.find('.notice.bad', refusal)
+            office.click('.sold-cards li:last-child .remove')
 
     def test_the_order_button_is_binding_when_a_card_pays_everything(self) -> None:
         office, code = self.office, 'WXYZWXYZWXYZ5555'

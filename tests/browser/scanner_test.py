@@ -1,9 +1,12 @@
 """A scan lands once in its page's list, or is refused, wherever the focus is.
 
 SCANNER_SEED chooses other codes and speeds."""
+import contextlib
+import itertools
 import os
 import random
 import unittest
+from urllib.parse import unquote
 
 import counter_test
 from office import isbn
@@ -12,10 +15,14 @@ from support.shop import wait_until
 SEED = int(os.environ.get('SCANNER_SEED', '1'))
 # What a French computer makes of the keys of a scanner that is set up for the USA.
 AZERTY = dict(zip('1234567890-AQZWM', '&é"\'(-è_çà)QAWZ?'))
-# The field for the code of a gift card is there to be scanned into; gift_card_test.py does that.
+QWERTZ = dict(zip('YZ-', 'ZYß'))
+LAYOUTS = {'US': {}, 'French': AZERTY, 'German': QWERTZ}
+# The balances of the cards, by code.
+CARDS = {'WXYZMAQZYWXYZKLM': 3000, 'ZY23WAMQ45YZBCDE': 2000, '6006491234567893': 1000}
+UNSOLD, DISCOUNT = 'BCDE2345FGHJ6789', 'LAZY-10'
 CONTROLS = """const kinds = '.office :is(a, button, input, select, textarea, summary)';
 const controls = [...document.querySelectorAll(kinds)]
-    .filter(control => control.checkVisibility() && !control.disabled && control.name !== 'card-code');"""
+    .filter(control => control.checkVisibility() && !control.disabled);"""
 # All that a stray key or Enter could change on the page, apart from the copies of the scanned books.
 STATE = CONTROLS + """return [location.href, window.presses, controls
     .filter(control => !control.matches('.scanned .copies *, [data-scanner]'))
@@ -27,7 +34,7 @@ for (const type of ['click', 'submit']) addEventListener(type, () => ++window.pr
 FOCUS = 'const one = visited[arguments[0]]; one.focus(); return one === document.activeElement && one.outerHTML'
 
 
-class Scanner(counter_test.AtTheCounter):
+class WithBooks(counter_test.AtTheCounter):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -42,6 +49,14 @@ class Scanner(counter_test.AtTheCounter):
     def changes(self):
         return self.ask('GET', '/v1/journal?limit=1000')['next']
 
+    def place_order(self):
+        address = {'line1': 'Ring 1', 'postal_code': '53111', 'city': 'Bonn', 'country': 'DE'}
+        body = {'lines': [{'item': self.items['Emma'], 'quantity': 2}], 'delivery': 'post',
+                'customer': {'name': 'A Reader', 'address': address}}
+        return self.ask('POST', '/v1/checkouts', body)['order']
+
+
+class Scanner(WithBooks):
     def scan_at_each_control(self, check):
         """`check` gets the title and the code of each scan, and waits for its effect."""
         office, journal = self.office, self.changes()
@@ -93,11 +108,7 @@ class Scanner(counter_test.AtTheCounter):
         self.scan_into_list('order=new', name='A Reader', phone='0228')
 
     def test_an_order_and_its_forms(self):
-        office = self.office
-        address = {'line1': 'Ring 1', 'postal_code': '53111', 'city': 'Bonn', 'country': 'DE'}
-        body = {'lines': [{'item': self.items['Emma'], 'quantity': 2}], 'delivery': 'post',
-                'customer': {'name': 'A Reader', 'address': address}}
-        number = self.ask('POST', '/v1/checkouts', body)['order']
+        office, number = self.office, self.place_order()
         for action in '', 'Mark as paid', 'Remove books', 'Cancel the order', 'Ship':
             with self.subTest(action):
                 office.open(f'/office?order={number}')
@@ -130,6 +141,110 @@ class Scanner(counter_test.AtTheCounter):
         office.click('[name=description]')
         office.strike(f'See {isbn(1)}\r')
         self.assertEqual(f'See {isbn(1)}\n', office.value('description'))
+
+
+class CardsAndCodes(WithBooks):
+    """Each test scans books and cards into the fields for cards and codes. It must book nothing, and no card's
+    code may enter a URL."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for code, amount in CARDS.items():
+            cls().ask('POST', '/v1/gift-cards', {'code': code, 'amount': amount})
+        cls().ask('PATCH', '/v1/settings', {'codes': [{'code': DISCOUNT, 'percent': '10'}]})
+
+    @contextlib.contextmanager
+    def page(self, query):
+        office, journal = self.office, self.changes()
+        office.open(f'/office?{query}')
+        office.run('performance.setResourceTimingBufferSize(10000)')
+        yield office
+        self.assertEqual(journal, self.changes())
+        urls = office.run('return performance.getEntriesByType("resource").map(one => one.name) + location.href')
+        for code, layout in itertools.product([*CARDS, UNSOLD], LAYOUTS.values()):
+            self.assertNotIn(code.translate(str.maketrans(layout))[:8], unquote(urls))
+
+    def scans(self, field, codes):
+        """Scans each code into the field with each layout, in a random order. Yields after each scan."""
+        pairs = list(itertools.product(codes, LAYOUTS))
+        for code, layout in self.random.sample(pairs, len(pairs)):
+            self.office.run('arguments[0].focus()', self.office.find(field))
+            self.office.scan(code, layout=LAYOUTS[layout], gap_ms=self.random.choice([1, 10, 30]))
+            yield code
+
+    def check_field(self, name, is_refused):
+        """The field takes each card, and keeps it when a book is scanned."""
+        office, field = self.office, f'[name={name}]'
+        for code in self.scans(field, [*CARDS, UNSOLD]):
+            wait_until(lambda: office.value(name) == code, what=f'{code} in {name} with SCANNER_SEED={SEED}')
+            if code in CARDS:
+                office.find('.card-code', f'€{CARDS[code] // 100}.00')
+            office.type(field, 'BEFORE')
+        for code in self.scans(field, self.codes.values()):
+            is_refused(code)
+            self.assertEqual('BEFORE', office.value(name))
+            office.type(field, 'BEFORE')
+
+    def is_named_as_a_book(self, _):
+        self.office.find('.card-code [role=alert]', 'That scan was a book')
+
+    def test_the_counter(self):
+        with self.page('counter') as office:
+            office.find('#scan:focus')
+            office.scan(*self.codes.values())
+            copies, titles = dict.fromkeys(self.codes, 1), {code: title for title, code in self.codes.items()}
+
+            def is_listed(code):
+                copies[titles[code]] += 1
+                wait_until(lambda: office.run(COPIES) == copies, what=f'{code} in the list with SCANNER_SEED={SEED}')
+            self.total('€32.10')
+            office.fill(**{'card-amount': '25'})
+            self.check_field('card-code', is_listed)
+            self.assertEqual([], office.all('.sold-cards'))
+
+            office.click(counter_test.SELL, 'Gift card')
+            for name in 'paying-code', 'card-amount', 'code':
+                for code in self.scans(f'[name={name}]', CARDS):
+                    office.find('.scanned-card', f'{code[-4:]} has €{CARDS[code] // 100}.00')
+                    wait_until(lambda: office.value('paying-code') == code, what=f'{code} as the paying card')
+                    office.type('[name=paying-code]', 'BEFORE')
+            self.assertEqual(([], '25'), (office.all('.tenders'), office.value('card-amount')))
+            for field in '#scan', '[name=code]':
+                for code in self.scans(field, [DISCOUNT]):
+                    wait_until(lambda: office.value('code') == code, what=f'the discount code from {field}')
+                    office.type('[name=code]', 'BEFORE')
+            for _ in self.scans('#scan', [UNSOLD]):
+                office.find('.scanned .open', 'No book has this code')
+                office.click('.scanned .open .remove')
+
+    def test_other_lists_and_searches(self):
+        with self.page('delivery') as office:
+            for code in self.scans('#scan', [*CARDS, UNSOLD]):
+                office.find('.scanned .open', f'Gift card …{code[-4:]}' if code in CARDS else 'No book has this code')
+                office.click('.scanned .open .remove')
+        for query in 'books', 'orders':
+            with self.page(query) as office:
+                for _ in self.scans('[type=search]', [*CARDS, UNSOLD]):
+                    office.find('.toast', 'No book has this code')
+
+    def test_payments_and_store_credit(self):
+        number = self.place_order()
+        for action in 'pay', 'return':
+            with self.page(f'order={number}&action={action}') as office:
+                office.click('[name=method][value=gift_card]')
+                self.check_field('code', self.is_named_as_a_book)
+            if action == 'pay':
+                self.ask('POST', f'/v1/orders/{number}/payment', {})
+
+    def test_the_pages_of_cards(self):
+        with self.page('cards') as office:
+            office.fill(amount='25')
+            self.check_field('code', self.is_named_as_a_book)
+            for code in self.scans('[name=find]', CARDS):
+                office.find('.cards tbody:not(:has(tr + tr))', f'…{code[-4:]}')
+        with self.page('cards=1'):
+            self.check_field('code', self.is_named_as_a_book)
 
 
 if __name__ == '__main__':

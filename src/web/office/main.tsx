@@ -10,7 +10,7 @@ import {Notice} from '../common/parts';
 import {route} from '../common/route';
 import {name} from '../common/settings';
 import {resume_actions} from './base/actions';
-import {resume_sale} from './counter/counter_paying';
+import {drop_unpaid_sales, resume_sale} from './counter/counter_paying';
 import {resume_drafts} from './books/drafts';
 import {page_of, pages} from './pages';
 import {scan_lists} from './scanning/scans';
@@ -29,8 +29,7 @@ const Icon = ({path}: {path: string}) => <svg viewBox="0 0 24 24" aria-hidden="t
 /** The next person must not find a customer's data in an unfinished order. */
 function leave() {
     scan_lists.order.clear();
-    scan_lists.counter.clear();
-    scan_lists.counter.change({parked: undefined});
+    drop_unpaid_sales();
     sign_out();
 }
 
@@ -98,7 +97,7 @@ function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
                 {role === 'owner' || !page.for_owners ? page.show({query, shop, is_owner: role === 'owner', person: person?.name})
                     : role && <Notice kind="warn">{t.problems[403]}</Notice>}
             </main>
-            <div class="toast" role="status">{refused ? <p>{t.refused_scan(refused)}</p> : is_repeating && <p>{t.still_asking}</p>}</div>
+            <div class="toast" role="status">{refused ? <p>{refused}</p> : is_repeating && <p>{t.still_asking}</p>}</div>
             <QuestionDialog />
         </div>
     );

@@ -39,16 +39,13 @@ export function new_code(): string {
 
 export const made_code = (last4 = ''): string | undefined => made_codes.value.filter(code => code.slice(-4) === last4).at(-1);
 
-export const look_up_card = (code: string, options: Options = {}): Promise<GiftCard> =>
-    staff_request<GiftCard>('v1/gift-card-lookups', {...options, method: 'POST', body: {code}});
-
 export type FoundCard = GiftCard & {code: string};
 
 /** The card with this code as it was typed or, failing that, as the scanner's keys spell it. Throws Refusal. */
 export async function find_card(text: string, options?: Options): Promise<FoundCard | undefined> {
     for (const code of readings_of(text).filter(is_code).map(plain_code)) {
         try {
-            return {...await look_up_card(code, options), code};
+            return {...await staff_request<GiftCard>('v1/gift-card-lookups', {...options, method: 'POST', body: {code}}), code};
         } catch (failure) {
             if (!(failure instanceof Refusal && failure.status === 404)) throw failure;
         }
@@ -56,15 +53,8 @@ export async function find_card(text: string, options?: Options): Promise<FoundC
     return undefined;
 }
 
-/** The texts for which is_secret_code() was true. */
-export const secret_codes = new Set<string>();
-
-/** True if `text` is the code of a card that can pay online. Keep such codes out of URLs, which proxies log. */
-export const is_secret_code = async (text: string): Promise<boolean> =>
-    is_code(text) && is_hard_to_guess(plain_code(text)) && look_up_card(text).then(() => Boolean(secret_codes.add(text)), () => false);
-
 export const card_name = ({last4 = ''}: Named): string => words.card_name(last4);
-export const balance_text = (card: GiftCard): string => words.card_has(card_name(card), price(card.balance));
+export const balance_text = (card: GiftCard): string => words.card_has(card_name(card), price(card.balance)) + (card.held ? ` ${words.card_is_held}` : '');
 
 /** A button for each of `cards` whose code this tab has made. `from` is the query of the page to come back to. */
 export const PrintCards = ({cards = [], from = location.search.slice(1)}: {cards?: Named[]; from?: string}): JSX.Element => (
@@ -125,7 +115,7 @@ export function useCardCode(purpose: 'pays' | 'gets' | 'new', {name = 'code', ta
         field: (checked, locked = false) => (
             <div class="card-code">
                 <Field name={name} data-code data-scanner={purpose === 'new' || take_book ? undefined : ''} label={words.card_code} value={typed} locked={locked}
-                    hint={card?.code === code ? balance_text(card) : is_empty ? words.new_code : undefined} problem={is_book ? words.book_as_code : checked && is_bad ? words.bad_code : undefined}
+                    hint={card?.code === code ? balance_text(card) : is_empty ? words.new_code : readings_of(typed).length > 1 ? words.compare_code : undefined} problem={is_book ? words.book_as_code : checked && is_bad ? words.bad_code : undefined}
                     change={text => { setTyped(text); setBook(false); }} onKeyDown={follow_enter} onscan={event => { event.preventDefault(); void take_scan(event.detail); }} />
                 {asks && <Choice name={`${name}-kind`} label={words.card_code} options={{new: words.new_card, known: words.top_up}} value={kind} change={next => choose({code, kind: next})} locked={locked} />}
                 {asks && checked && !kind && <p class="small invalid" role="alert">{words.new_or_known}</p>}

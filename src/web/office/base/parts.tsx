@@ -46,6 +46,7 @@ interface FieldProps {
     placeholder?: string;
     inputMode?: 'numeric' | 'decimal' | 'url' | 'email';
     onKeyDown?: (event: KeyboardEvent) => void;
+    onBlur?: () => void;
     onscan?: (event: CustomEvent<string>) => void; ///< see scanning/reader.ts
 }
 

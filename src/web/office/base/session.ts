@@ -115,9 +115,9 @@ export function sign_out() {
     token.value = null;
 }
 
-/** For `read` of a request that the shop answers with 202 and no body. */
+/** For `read` of a request that the shop answers with 202 or 204 and no body. */
 export async function read_accepted({status}: Response) {
-    if (status !== 202) throw new Error('This answer is not from the shop.');
+    if (status !== 202 && status !== 204) throw new Error('This answer is not from the shop.');
 }
 
 const is_signed_out = ({status, problem}: Refusal) => status === 401 || problem.type === 'urn:bookstored:signed-out';

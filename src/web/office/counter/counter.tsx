@@ -6,7 +6,7 @@ import {is_collected} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {price} from '../../common/settings';
-import {CardForm, SoldCards} from './counter_cards';
+import {CardForm, ScannedCard, SoldCards, useSoldCode} from './counter_cards';
 import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, TermFields, focus_field, list, parse_discount, sale_terms, set_form, sold_cards} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_order_number, parse_price, price_text} from '../base/numbers';
@@ -85,12 +85,12 @@ function follow_key(event: KeyboardEvent) {
 type Terms = Pick<CheckoutChoices, 'staff_payments' | 'tax_classes' | 'discounts'>;
 
 function Counter({shop, terms: {staff_payments, tax_classes = [], discounts}, buttons}: {shop: Shop; terms: Terms; buttons: Book[]}) {
-    const {lines: scanned, form = {}} = list.state.use(), is_empty = scanned.length === 0;
+    const {lines: scanned, form = {}} = list.state.use(), is_empty = scanned.length === 0, card_code = useSoldCode();
     const known = scanned.filter(book_of).reverse().map(line => ({line, book: book_of(line)!, ...sale_line(line, book_of(line)!)}));
     const copies_of = ({id}: Book) => sum(known.map(({line, book}) => book.id === id ? line.copies : 0));
     const {discount, problem: bad_discount} = parse_discount(form['discount']);
     const is_typed = !bad_discount && known.every(one => !one.price_problem && !one.discount_problem), cards = sold_cards(form), has_items = known.length + cards.length > 0;
-    const sale = {lines: known.map(one => one.sent), discount, ...known.length > 0 && sale_terms(form), ...cards.length > 0 && {gift_cards: cards}};
+    const sale = {lines: known.map(one => one.sent), discount, ...known.length > 0 && sale_terms(form), ...cards.length > 0 && {gift_cards: cards.map(card => ({...card, is_made: undefined}))}};
     const priced = useFresh(is_typed && has_items ? JSON.stringify([sale, known.map(({book}) => book.version)]) : null,
         options => staff_request<PricedSale>('v1/sales?dry_run=true', {...options, method: 'POST', body: sale}));
     useEffect(() => { // the answer contradicts the list
@@ -114,7 +114,7 @@ function Counter({shop, terms: {staff_payments, tax_classes = [], discounts}, bu
     return (
         <div class="columns counter">
             <div class="stack">
-                <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />} />
+                <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />}><ScannedCard code={card_code} /></ScannedBooks>
                 <SoldCards />
                 {has_items && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
                 <Receipt has_next={!is_empty || has_items} is_priced={priced.current} />
@@ -123,7 +123,7 @@ function Counter({shop, terms: {staff_payments, tax_classes = [], discounts}, bu
                 {(!is_empty || Object.keys(form).length > 0) && <div class="buttons"><ParkButton /><ClearButton list={list} /></div>}
                 <GoodsButtons buttons={buttons} classes={tax_classes} />
                 <TermFields form={form} takes_codes={discounts} />
-                <CardForm />
+                <CardForm code={card_code} />
                 <ReturnField />
             </div>
             <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />

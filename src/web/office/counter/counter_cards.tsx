@@ -1,25 +1,40 @@
 /** Gift cards at the counter: showing a balance, selling a card and topping one up. */
 import type {JSX} from 'preact';
-import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
+import {useLayoutEffect, useState} from 'preact/hooks';
+import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
-import {Line, book_of} from '../scanning/scans';
-import {card_name, is_code, look_up_card, new_code, plain_code} from '../base/gift_cards';
-import {parse_isbn, parse_price, price_text} from '../base/numbers';
-import {Trouble, useFresh} from '../base/order_parts';
+import {book_of, forget_card, offered_card} from '../scanning/scans';
+import {ended} from '../base/actions';
+import {CardCode, balance_text, card_name, useCardCode} from '../base/gift_cards';
+import {parse_price, price_text} from '../base/numbers';
 import {focus_scanner} from '../base/parts';
 import {t} from '../base/texts';
-import {CounterField, card_code, focus_field, list, set_sold_cards, sold_cards} from './counter_paying';
+import {CounterField, focus_field, list, set_sold_cards, sold_cards} from './counter_paying';
 
 const words = t.counter;
+const focus_amount = (): boolean => focus_field('[name=card-amount]');
 
-/** A scan that matches no book may be a gift card. If so, removes it from the list and shows its balance. */
-function useScannedCard(lines: Line[], show: (code: string) => void): void {
-    const line = lines.find(({books, code}) => books?.length === 0 && is_code(code) && !parse_isbn(code));
-    useEffect(() => {
-        if (!line) return;
-        look_up_card(line.code).then(() => { list.remove(line.id); show(line.code); }, () => null);
-    }, [line?.id]);
+/** The code of the card that gets money. No card outlasts its customer, neither this one nor the one that pays. */
+export function useSoldCode(): CardCode {
+    const code = useCardCode('gets', {name: 'card-code', done: focus_amount, take_book: text => { list.scan(text); focus_scanner(); }});
+    useLayoutEffect(code.reset, [list.state.use().lines.some(book_of), ended.use()]);
+    useLayoutEffect(forget_card, []);
+    return code;
+}
+
+/** The balance of a card that was scanned into the list. */
+export function ScannedCard({code}: {code: CardCode}): JSX.Element | undefined {
+    const {card} = offered_card.use();
+    return card && (
+        <Notice kind={card.held ? 'warn' : 'info'}>
+            <p class="due scanned-card">{balance_text(card)}</p>
+            <div class="buttons">
+                <button type="button" class="button" onClick={() => { code.reset(card); forget_card(); focus_amount(); }}>{words.top_up}</button>
+                <a class="button quiet" href={link({cards: card.card})}>{words.open_card}</a>
+            </div>
+        </Notice>
+    );
 }
 
 export function SoldCards(): JSX.Element | null {
@@ -27,9 +42,9 @@ export function SoldCards(): JSX.Element | null {
     if (cards.length === 0) return null;
     return (
         <ul class="card padded tenders sold-cards">
-            {cards.map(({code, amount}) => (
+            {cards.map(({code, amount, new: is_new}) => (
                 <li key={code}>
-                    <span>{card_name({last4: code.slice(-4)})}</span><span class="number">{price(amount)}</span>
+                    <span>{card_name({last4: code.slice(-4)})} <span class="pill lead">{is_new ? words.new_card : words.top_up}</span></span><span class="number">{price(amount)}</span>
                     <button type="button" class="remove" aria-label={`${t.remove}: ${card_name({last4: code.slice(-4)})}`} onClick={() => set_sold_cards(cards.filter(other => other.code !== code))}>×</button>
                 </li>
             ))}
@@ -37,34 +52,24 @@ export function SoldCards(): JSX.Element | null {
     );
 }
 
-export function CardForm(): JSX.Element {
-    const typed = card_code.use(), [asked, setAsked] = useState(''), [amount, setAmount] = useState(''), [is_checked, setChecked] = useState(false);
-    const ask = (code: string): void => { card_code.value = code; setAsked(code); };
-    const {lines} = list.state.use();
-    useScannedCard(lines, ask);
-    useLayoutEffect(() => { card_code.value = ''; }, [lines.some(book_of)]); // the next customer must not pay with this card
-    const is_asked = asked === typed && is_code(typed), found = useFresh(is_asked ? `card ${typed}` : null, options => look_up_card(typed, options));
-    const card = is_asked && found.current ? found.value : undefined, money = parse_price(amount), is_bad = typed.trim() !== '' && !is_code(typed);
+export function CardForm({code}: {code: CardCode}): JSX.Element {
+    const [typed, setTyped] = useState(''), [is_checked, setChecked] = useState(false), amount = parse_price(typed);
     const add = (): void => {
-        setChecked(is_bad || !money);
-        if (is_bad || !money) return;
-        const code = plain_code(typed) || new_code();
-        set_sold_cards([...sold_cards(list.state.value.form).filter(other => other.code !== code), {code, amount: money}]);
-        ask('');
-        setAmount('');
+        setChecked(!code.is_valid || !amount);
+        if (!amount) return void focus_amount();
+        if (!code.is_valid) return void (focus_field('[name=card-code-kind]') || focus_field('[name=card-code]'));
+        const cards = sold_cards(list.state.value.form), added = {...code.members(), is_made: code.is_empty, amount: 0}, same = cards.find(other => other.code === added.code) ?? added;
+        set_sold_cards([...cards.filter(other => other !== same), {...same, amount: same.amount + amount}]);
+        code.reset();
+        setTyped('');
         focus_scanner();
     };
     return (
-        <section class="card padded counter-cards" aria-label={words.cards}>
-            <CounterField name="card-code" data-code label={words.card_code} hint={words.new_code} value={typed} change={text => { card_code.value = text; }}
-                problem={is_bad && (is_checked || asked === typed) ? words.bad_code : undefined} done={() => { ask(card_code.value); focus_field('[name=card-amount]'); }} />
-            <CounterField name="card-amount" label={`${words.card_amount} (F6)`} value={amount} inputMode="decimal" change={setAmount} done={add}
-                problem={is_checked && !money ? t.bad_price(amount.trim(), price_text(2500)) : undefined} />
+        <section class="card padded counter-cards" aria-label={words.cards} onKeyDown={({key, target}) => { if (key === 'Enter' && (target as Element).matches('[type=radio]')) add(); }}>
+            {code.field(is_checked)}
+            <CounterField name="card-amount" label={`${words.card_amount} (F6)`} value={typed} inputMode="decimal" change={setTyped} done={add}
+                problem={is_checked && !amount ? t.bad_price(typed.trim(), price_text(2500)) : undefined} />
             <button type="button" class="button" onClick={add}>{words.sell_card}</button>
-            <div role="status">
-                {card && <p><strong>{words.card_has(card_name(card), price(card.balance))}</strong> <a href={link({cards: card.card})}>{words.open_card}</a></p>}
-                {is_asked && (found.refused?.status === 404 ? <p>{words.unused_code}</p> : <Trouble {...found} />)}
-            </div>
         </section>
     );
 }

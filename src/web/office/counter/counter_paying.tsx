@@ -9,13 +9,13 @@ import {link} from '../../common/route';
 import {price, rate_text} from '../../common/settings';
 import {signal} from '../../common/signal';
 import {ended} from '../base/actions';
-import {PrintCards, card_name, is_code, plain_code} from '../base/gift_cards';
+import {PrintCards, balance_text, card_name, is_code, plain_code, remember_code} from '../base/gift_cards';
 import {parse_price, price_text} from '../base/numbers';
 import {OrderProblem, method_label, sum, useFresh} from '../base/order_parts';
 import {Field, focus_scanner} from '../base/parts';
-import {Line, Tender, book_of, scan_lists} from '../scanning/scans';
+import {Line, Tender, book_of, forget_card, offered_card, scan_lists} from '../scanning/scans';
 import {Change, Key, Outcome, make, new_key, personal, staff_request} from '../base/session';
-import {confirmed, questions_of} from '../base/questions';
+import {confirmed, explainers, questions_of} from '../base/questions';
 import {t} from '../base/texts';
 
 const words = t.counter;
@@ -30,7 +30,7 @@ export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total' | 'payments'> & {
 /** Shows the balance that is left on a gift card after a payment. */
 function CardLeft({card}: {card: number}) {
     const found = useFresh(`card left ${card}`, options => staff_request<{gift_cards: GiftCard[]}>(`v1/gift-cards?after=${card - 1}&limit=1`, options)).value?.gift_cards[0];
-    return found ? <p><a href={link({cards: card})}>{words.card_has(card_name(found), price(found.balance))}</a></p> : null;
+    return found ? <p><a href={link({cards: card})}>{balance_text(found)}</a></p> : null;
 }
 
 /** The answer to a sale. It lacks the order's members if only gift cards were sold. */
@@ -38,12 +38,11 @@ type MadeSale = Partial<Order>;
 
 export const set_form = (name: string, text: string) => list.change({form: {...list.state.value.form, [name]: text}});
 
-interface SoldCard { code: string; amount: number }
+/** `is_made`: the page has made the code, so the card needs printing. */
+interface SoldCard { code: string; amount: number; new?: boolean; is_made?: boolean }
 /** The gift cards being sold. They are part of the form, so they are parked, sent and cleared with it. */
 export const sold_cards = (form: Record<string, string> = {}) => JSON.parse(form['cards'] ?? '[]') as SoldCard[];
 export const set_sold_cards = (cards: SoldCard[]) => set_form('cards', JSON.stringify(cards));
-/** The gift card code that the clerk has scanned or typed. */
-export const card_code = signal('');
 const has_items = ({lines, form}: {lines: Line[]; form?: Record<string, string>}) => lines.length + sold_cards(form).length > 0;
 
 /** False if the page has no such element. */
@@ -113,12 +112,15 @@ async function finish(sale: Sale, sent_before: boolean): Promise<void> {
     if (pending.value?.key.key === sale.key.key) pending.value = null;
     const {sent, key, parked = []} = list.state.value;
     if (sent && key?.key === sale.key.key) { // else the sale is another tab's
+        for (const {code, is_made} of sold_cards(sent.form)) if (is_made) remember_code(code); // perhaps a closed tab has made it
         const refused = outcome.problem && {lines: sent.lines, form: sent.form, tenders: sent.tenders, key: outcome.open_key};
         list.change({sent: undefined, key: undefined, ...refused && has_items(list.state.value) ? {parked: [...parked, refused]} : refused});
     }
     latest.value = is_asked ? null : outcome;
     ++ended.value;
 }
+
+explainers.push((question, {path, body}) => question === 'large-amount' && path.startsWith('v1/sales') && words.large_change(price((body as {tendered: number}).tendered)));
 
 /** Continues a sale that had no answer before a reload, or in another tab, which may be closed by now. */
 export function resume_sale() {
@@ -129,7 +131,7 @@ export function resume_sale() {
 function send(body: object) {
     const {lines, form, tenders, key: open_key} = list.state.value, key = open_key ?? new_key();
     list.change({lines: [], form: undefined, tenders: undefined, sent: {lines, note: '', form, tenders, body}, key}); // further scans belong to the next customer
-    card_code.value = '';
+    forget_card();
     void finish({body, key}, open_key !== undefined);
 }
 
@@ -138,9 +140,20 @@ function exchange(index: number) {
     const {lines, form, tenders, key, sent, parked = []} = list.state.value, next = parked[index], others = parked.filter(one => one !== next);
     if (sent) return; // An unanswered sale must keep its key, so do not switch sales.
     list.change({lines: next?.lines ?? [], form: next?.form, tenders: next?.tenders, key: next?.key, parked: has_items({lines, form}) ? [...others, {lines, form, tenders, key}] : others});
-    card_code.value = '';
+    forget_card();
     list.resume();
     focus_scanner();
+}
+
+/** The money that the clerk has taken for a sale. */
+const money_taken = ({tenders = []}: {tenders?: Tender[]}) => tenders.filter(({code}) => !code);
+const tenders_text = (tenders: Tender[]) => tenders.map(({method, amount}) => `${method_label(method)} ${price(amount)}`).join(', ');
+
+/** For signing out. A sale for which money was taken waits for its clerk. */
+export function drop_unpaid_sales() {
+    if (money_taken(list.state.value).length === 0) list.clear();
+    list.change({parked: list.state.value.parked?.filter(sale => money_taken(sale).length > 0)});
+    forget_card();
 }
 
 export function ParkButton() {
@@ -150,9 +163,10 @@ export function ParkButton() {
 
 /** The sales that the clerk has parked, and any that was refused after the next customer's first scan. */
 export function ParkedSale() {
-    return (list.state.use().parked ?? []).map(({lines, form}, index) => (
+    return (list.state.use().parked ?? []).map(({lines, form, tenders}, index) => (
         <Notice key={index} kind="warn">
             <p>{words.parked([...lines.map(line => book_of(line)?.title ?? line.code), ...sold_cards(form).map(({code}) => card_name({last4: code.slice(-4)}))].join(', '))}</p>
+            {money_taken({tenders}).length > 0 && <p><strong>{words.paid_so_far(tenders_text(money_taken({tenders})))}</strong></p>}
             <button type="button" class="button" onClick={() => exchange(index)}>{words.show_parked}</button>
         </Notice>
     ));
@@ -163,7 +177,7 @@ export function GiveBack() {
     const {give_back = []} = list.state.use();
     return give_back.length > 0 && (
         <Notice kind="warn">
-            <p><strong>{words.give_back(give_back.map(({method, amount}) => `${method_label(method)} ${price(amount)}`).join(', '))}</strong></p>
+            <p><strong>{words.give_back(tenders_text(give_back))}</strong></p>
             <button type="button" class="button" onClick={() => { list.change({give_back: undefined}); focus_scanner(); }}>{words.given_back}</button>
         </Notice>
     );
@@ -224,7 +238,7 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
     const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
     const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = [...usual.some(method => method !== 'voucher') ? [] : ['bank'], ...usual, 'gift_card'];
     // `card_problem` is null unless the clerk is being asked for a card's code.
-    const code = card_code.use(), [card_problem, setCardProblem] = useState<string | null>(null);
+    const {code} = offered_card.use(), [card_problem, setCardProblem] = useState<string | null>(null);
     const typed = form['received']?.trim(), received = typed ? parse_price(typed) : undefined, is_unreadable = Boolean(typed) && received === undefined;
     const total = priced && (priced.sale_total ?? priced.total), due = total === undefined ? undefined : total - sum(tenders.map(({amount}) => amount)), is_overpaid = due !== undefined && due < 0;
     const can_pay = pending.use() === null && is_ready && !is_overpaid && !is_unreadable;
@@ -233,7 +247,7 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
     useEffect(() => setCardProblem(null), [due]);
     useLayoutEffect(() => { if (card_problem !== null) focus_field('[name=paying-code]'); }, [card_problem]);
     const pay_by_card = async () => {
-        const before = list.state.value, given = card_code.value;
+        const before = list.state.value, given = offered_card.value.code;
         if (!is_code(given)) return card_problem === null || given ? setCardProblem(given ? words.bad_code : '') : void focus_field('[name=paying-code]');
         if (tenders.length + 1 >= tenders_max) return setRefusal(words.pay_the_rest);
         try {
@@ -241,7 +255,7 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
             if (list.state.value !== before) return setEarly(true);
             if (card.amount === 0) return setCardProblem(words.card_pays_nothing);
             if (card.amount === due) return send({...sale, payments: [...tenders, card], expected_total: total});
-            card_code.value = '';
+            forget_card();
             list.change({tenders: [...tenders, card], form: {...form, received: ''}});
             focus_field('[name=received]');
         } catch (failure) {
@@ -295,8 +309,8 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
             <CounterField name="received" label={words.received} value={form['received'] ?? ''} inputMode="decimal" hint={words.received_hint}
                 problem={is_unreadable ? t.bad_price(typed!, price_text(1250)) : refusal} change={text => set_form('received', text)}
                 done={() => typed && methods.includes('cash') ? pay('cash') : focus_scanner()} />
-            {card_problem !== null && <CounterField name="paying-code" data-code label={words.card_code} value={code} problem={card_problem || undefined}
-                change={text => { card_code.value = text; }} done={() => pay('gift_card')} />}
+            {card_problem !== null && <CounterField name="paying-code" label={words.card_code} hint={words.paying_hint} value={code} problem={card_problem || undefined}
+                change={text => { offered_card.value = {code: text}; }} done={() => pay('gift_card')} />}
             {tenders.length > 0 && <ul class="tenders">{tenders.map(tender)}</ul>}
             {tenders.length > 0 && due !== undefined && <p class={is_overpaid ? 'due invalid' : 'due'} role="status">{is_overpaid ? words.overpaid : words.due(price(due))}</p>}
             {received !== undefined && due !== undefined && received > due && !is_overpaid && <p class="due">{words.change(price(received - due))}</p>}

@@ -8,12 +8,14 @@ import {link} from '../../common/route';
 import {price} from '../../common/settings';
 import {Papers, read_page} from '../orders/papers';
 import {act, forget_result, useAction} from '../base/actions';
-import {PrintCards, card_name, is_code, look_up_card, made_code, new_code, plain_code} from '../base/gift_cards';
-import {Choice, Trouble, method_label, useFresh} from '../base/order_parts';
+import {PrintCards, balance_text, card_name, find_card, is_code, made_code, plain_code, useCardCode} from '../base/gift_cards';
+import {Choice, OrderProblem, Trouble, method_label, useFresh} from '../base/order_parts';
 import {Field, More, PageHead, Paged, Switch} from '../base/parts';
+import {ask} from '../base/questions';
 import {staff_request} from '../base/session';
 import {Shop, time_text} from '../base/shop';
 import {t} from '../base/texts';
+import {readings_of} from '../scanning/codes';
 import {MoneyForm, useMoney} from './money_form';
 import {Figure, report_ms} from './reports';
 
@@ -21,29 +23,19 @@ const words = t.cards;
 const page_cards = 50;
 
 interface CardList { gift_cards: GiftCard[]; outstanding: number; next: number | null }
-interface Code { field: JSX.Element; is_valid: boolean; take: () => string; clear: () => void }
-
-/** A field for the code of a preprinted card. If it stays empty, `take` generates a new code. */
-function useCode(): Code {
-    const [typed, setTyped] = useState(''), is_valid = typed.trim() === '' || is_code(typed);
-    return {
-        is_valid, take: () => plain_code(typed) || new_code(), clear: () => setTyped(''),
-        field: <Field name="code" data-code label={t.counter.card_code} hint={t.counter.new_code} value={typed} change={setTyped} problem={is_valid ? undefined : t.counter.bad_code} />,
-    };
-}
 
 function Made({subject}: {subject: string}): JSX.Element | null {
     const card = useAction(subject).result?.answer as GiftCard | undefined;
-    return card ? <><p>{t.counter.card_has(card_name(card), price(card.balance))}</p><div class="buttons"><PrintCards cards={[card]} /></div></> : null;
+    return card ? <><p>{balance_text(card)}</p><div class="buttons"><PrintCards cards={[card]} /></div></> : null;
 }
 
 function Issue(): JSX.Element {
-    const money = useMoney('amount', t.counter.card_amount), code = useCode(), [opening, setOpening] = useState(false), subject = 'new card';
+    const money = useMoney('amount', t.counter.card_amount), code = useCardCode('new'), [opening, setOpening] = useState(false), subject = 'new card';
     useEffect(() => () => forget_result(subject), []);
-    const send = (): void => { if (code.is_valid) act(subject, {name: subject, method: 'POST', path: 'v1/gift-cards', body: {code: code.take(), amount: money.amount, opening}, expected: 'card'}); };
+    const send = (): void => { if (code.is_valid) act(subject, {name: subject, method: 'POST', path: 'v1/gift-cards', body: {...code.members(), amount: money.amount, opening}, expected: 'card'}); };
     return (
-        <MoneyForm subject={subject} title={words.issue} button={t.save} money={money} send={send} clear={code.clear} done={<Made subject={subject} />}>
-            {code.field}
+        <MoneyForm subject={subject} title={words.issue} button={t.save} money={money} send={send} clear={code.reset} done={<Made subject={subject} />}>
+            {code.field(true)}
             {money.field}
             <Switch name="opening" label={words.opening} hint={words.opening_hint} checked={opening} change={setOpening} />
         </MoneyForm>
@@ -51,16 +43,33 @@ function Issue(): JSX.Element {
 }
 
 async function read_cards(sought: string, pages: number, options: Options): Promise<CardList> {
-    const all: CardList = {gift_cards: [], outstanding: 0, next: 0}, last4 = sought && `&last4=${encodeURIComponent(sought.slice(-4))}`;
+    const all: CardList = {gift_cards: [], outstanding: 0, next: 0}, last4 = plain_code(sought).length === 4 ? `&last4=${encodeURIComponent(plain_code(sought))}` : '';
     for (let page = 0; page < pages && all.next !== null; ++page) {
         const answer = await staff_request<CardList>(`v1/gift-cards?limit=${page_cards}&after=${all.next}${last4}`, options);
         Object.assign(all, answer, {gift_cards: [...all.gift_cards, ...answer.gift_cards]});
     }
-    return is_code(sought) ? {...all, next: null, gift_cards: [await look_up_card(sought, options)]} : all;
+    return sought && !last4 ? {...all, next: null, gift_cards: [await find_card(sought, options) ?? []].flat()} : all;
 }
 
+/** After a restore, the shop holds its cards until somebody has compared them with the papers. */
+function HeldCards({is_owner}: {is_owner: boolean}): JSX.Element {
+    const subject = 'card release', {sent, result} = useAction(subject);
+    const release = async (): Promise<void> => {
+        if (await ask([words.ask_release])) act(subject, {name: subject, method: 'POST', path: 'v1/gift-card-releases', body: {}, expected: null});
+    };
+    return (
+        <Notice kind="warn">
+            <p>{words.about_held}</p>
+            {is_owner && <button type="button" class="button" aria-disabled={Boolean(sent)} onClick={release}>{sent ? t.saving : words.release}</button>}
+            <OrderProblem problem={result?.problem} />
+        </Notice>
+    );
+}
+
+const HeldPill = ({held}: Pick<GiftCard, 'held'>): JSX.Element | null => held ? <span class="pill warn">{words.held}</span> : null;
+
 export function CardsPage({is_owner}: {is_owner: boolean}): JSX.Element {
-    const [typed, setTyped] = useState(''), [pages, setPages] = useState(1), code = plain_code(typed), sought = code.length === 4 || is_code(code) ? code : '';
+    const [typed, setTyped] = useState(''), [pages, setPages] = useState(1), sought = plain_code(typed).length === 4 || readings_of(typed).some(is_code) ? typed : '';
     const found = useFresh(`cards ${sought} ${pages}`, options => read_cards(sought, pages, options)), cards = found.refused ? undefined : found.value;
     return (
         <>
@@ -69,13 +78,14 @@ export function CardsPage({is_owner}: {is_owner: boolean}): JSX.Element {
                 <div class="stack">
                     <div class="card padded"><Field name="find" data-scanner label={words.find} value={typed} change={setTyped} /></div>
                     <Trouble {...found} />
+                    {cards?.gift_cards.some(one => one.held) && <HeldCards is_owner={is_owner} />}
                     {cards && <ul class="counts sums"><Figure label={words.outstanding} text={price(cards.outstanding)} /></ul>}
                     {cards && (cards.gift_cards.length === 0 ? <p class="card empty">{words.none}</p> : (
                         <section class="card rows cards">
                             <table>
                                 <thead><tr><th>{t.money_methods.gift_card}</th><th class="amount">{words.number}</th><th class="amount">{words.balance}</th></tr></thead>
                                 <tbody>
-                                    {cards.gift_cards.map(one => <tr key={one.card}><td><a href={link({cards: one.card})}>{card_name(one)}</a></td><td class="amount">{one.card}</td><td class="amount">{price(one.balance)}</td></tr>)}
+                                    {cards.gift_cards.map(one => <tr key={one.card}><td><a href={link({cards: one.card})}>{card_name(one)}</a> <HeldPill {...one} /></td><td class="amount">{one.card}</td><td class="amount">{price(one.balance)}</td></tr>)}
                                 </tbody>
                             </table>
                             <More shown={cards.next !== null} more={() => setPages(pages + 1)} />
@@ -105,12 +115,12 @@ function BalanceForm({card, title, ways}: {card: number; title: string; ways: Re
 }
 
 function Replacement({card}: {card: number}): JSX.Element {
-    const code = useCode(), subject = `card ${card} replacement`;
+    const code = useCardCode('new'), subject = `card ${card} replacement`;
     useEffect(() => () => forget_result(subject), []);
     const send = (): void => {
-        if (code.is_valid && confirm(words.replace_hint)) act(subject, {name: subject, method: 'POST', path: `v1/gift-cards/${card}/replacement`, body: {code: code.take()}, expected: 'card'});
+        if (code.is_valid && confirm(words.replace_hint)) act(subject, {name: subject, method: 'POST', path: `v1/gift-cards/${card}/replacement`, body: code.members(), expected: 'card'});
     };
-    return <MoneyForm subject={subject} title={words.replace} button={words.replace} send={send} clear={code.clear} done={<Made subject={subject} />}>{code.field}</MoneyForm>;
+    return <MoneyForm subject={subject} title={words.replace} button={words.replace} send={send} clear={code.reset} done={<Made subject={subject} />}>{code.field(true)}</MoneyForm>;
 }
 
 async function read_history(card: number, options: Options): Promise<GiftCardHistory> {

@@ -18,9 +18,10 @@ export async function books_with_sku(sku: string, options?: Options) {
     return found.find(books => books.length > 0) ?? [];
 }
 
+/** The code stays out of the URL, which proxies log: it may be a gift card's. */
 async function books_with_spelling(sku: string, options?: Options) {
-    if (byte_count(sku) > sku_bytes_max) return [];
-    return (await staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options)).books;
+    if (!sku.trim() || byte_count(sku) > sku_bytes_max) return [];
+    return (await staff_request<{books: Book[]}>('v1/sku-lookups', {...options, method: 'POST', body: {sku}})).books;
 }
 
 const special_words = new RegExp(`(^| )(${beginnings})`.replaceAll(' ', '[ -/]'), 'i');

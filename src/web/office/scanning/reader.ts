@@ -4,15 +4,17 @@
  *  A page marks the field that takes its scans with `data-scanner`. A field with `data-code` takes them while it has the focus.
  *  The field gets the event `scan`. Unless it cancels that, it gets the code as its value, and then a keydown of Enter that submits no form. */
 import {signal} from '../../common/signal';
+import {is_code} from '../base/gift_cards';
 import {parse_isbn, split_scan} from '../base/numbers';
-import {spelled_by_keys} from './codes';
+import {t} from '../base/texts';
+import {books_with_sku, readings_of, spelled_by_keys} from './codes';
 
 /** Keys less than `pause_ms` apart are a scan if there are `long_code` or more, or `short_code` or more at under `average_ms` each. */
 const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;
 const keys_max = 300;
 const refusal_ms = 6000;
 
-/** The latest scanned code that no field of the page could take. */
+/** Says why the latest scan was refused. */
 export const refused_scan = signal('');
 let refusal_timer = 0;
 
@@ -64,11 +66,25 @@ function scan_before(enter: KeyboardEvent): Stroke[] {
     return quick.length >= long_code || (quick.length >= short_code && enter.timeStamp - time_of(first) < quick.length * average_ms) ? quick : [];
 }
 
+function refuse(why: string) {
+    clearTimeout(refusal_timer);
+    refused_scan.value = why;
+    refusal_timer = setTimeout(() => { refused_scan.value = ''; }, refusal_ms);
+}
+
+/** A short word is rather a name that a remote desktop has delivered in a burst. */
+const may_be_card = (code: string) => !parse_isbn(code) && readings_of(code).some(is_code) && /\d|.{12}/.test(code);
+
 function hand_over(code: string) {
     const field = document.querySelector<HTMLInputElement>('[data-code]:read-write:focus') ?? page_field();
-    clearTimeout(refusal_timer);
-    refused_scan.value = field ? '' : code;
-    if (!field) return void (refusal_timer = setTimeout(() => { refused_scan.value = ''; }, refusal_ms));
+    refuse(field ? '' : t.refused_scan(code));
+    if (!field) return;
+    if (field.type !== 'search' || !may_be_card(code)) return fill(field, code);
+    // A search puts its words into URLs, so it gets only a book's code.
+    books_with_sku(code).then(([book]) => book ? field.isConnected && fill(field, book.sku!) : refuse(t.unknown_scan), () => refuse(t.refused));
+}
+
+function fill(field: HTMLInputElement, code: string) {
     field.focus();
     if (!field.dispatchEvent(new CustomEvent('scan', {detail: code, cancelable: true}))) return;
     set_value(field, code);

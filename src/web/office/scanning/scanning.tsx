@@ -11,7 +11,7 @@ import {is_special_copy} from './codes';
 import {NewBook, NewBooks} from './new_books';
 import {parse_copies, parse_isbn} from '../base/numbers';
 import {BookName, Explained, focus_scanner} from '../base/parts';
-import {card_name, plain_code, secret_codes} from '../base/gift_cards';
+import {card_name} from '../base/gift_cards';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
 import {staff_request} from '../base/session';
 import {t} from '../base/texts';
@@ -53,7 +53,7 @@ export function Scanner({list}: {list: ScanList}) {
         const field = (event.currentTarget as Element).parentElement!.querySelector('input')!;
         const code = field.value.trim();
         field.value = '';
-        if (code) list.scan(code);
+        if (code) list.scan(code, event.isTrusted); // reader.ts makes the event of a scan
     };
     return (
         <div class="scanner">
@@ -119,8 +119,11 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
             </div>
         );
     }
-    if (secret_codes.has(code)) return <div class="question"><strong>{card_name({last4: plain_code(code).slice(-4)})}</strong></div>;
-    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} kind={list.kind} choose={book => list.choose(id, book)} />{add_book}</div>;
+    if (line.last4) return <div class="question"><strong>{card_name(line)}</strong></div>;
+    if (!is_barcode(code)) {
+        const found = line.is_typed ? <Matches words={code} kind={list.kind} choose={book => list.choose(id, book)} /> : <p role="alert">{t.unknown_scan}</p>;
+        return <div class="question"><strong class="number">{code}</strong>{found}{add_book}</div>;
+    }
     if (adding && is_addable(line)) return <div class="question"><p><strong class="number">{code}</strong><br />{t.counter.unknown_code}</p></div>;
     return (
         <div class="question">

@@ -1,11 +1,11 @@
 /** A list of scanned books: of a sale, a telephone order, a delivery, a shelf count or a return to a supplier. A scan enters the list at once,
  *  and its book is looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
-import type {Book, JournalEntry, Problem} from '../../common/api';
+import type {Book, JournalEntry, Problem, Settings} from '../../common/api';
 import {Refusal, random_key} from '../../common/request';
 import {signal} from '../../common/signal';
 import {after_success} from '../base/actions';
-import {books_with_sku, is_special_copy} from './codes';
-import {is_secret_code} from '../base/gift_cards';
+import {books_with_sku, is_special_copy, readings_of} from './codes';
+import {FoundCard, find_card} from '../base/gift_cards';
 import {parse_isbn, parse_percent, parse_price} from '../base/numbers';
 import {Change, Key, make, new_key, persist, personal, staff_request} from '../base/session';
 import {t} from '../base/texts';
@@ -15,6 +15,8 @@ export interface Line {
     id: string;
     code: string;   ///< as scanned or typed, or the 13 digits of an ISBN; empty when the book was chosen by hand
     scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
+    is_typed?: boolean; ///< by a person. A scan is never searched for, because it may be a gift card's code.
+    last4?: string; ///< of the gift card with this code
     copies: number;
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
     price?: string; ///< of one copy, as typed; in a delivery, its purchase price
@@ -77,13 +79,22 @@ function joined(lines: Line[], asks_each = false) {
     return [...result.values()];
 }
 
-async function books_by_code(lines: Line[]) {
+interface Meaning { books: Book[]; card?: FoundCard; discount?: string }
+
+async function discount_code(text: string) {
+    const {codes = []} = await staff_request<Settings>('v1/settings'), readings = readings_of(text).map(reading => reading.toUpperCase());
+    return codes.find(({code}) => readings.includes(code.toUpperCase()))?.code;
+}
+
+/** By code: its books, or else its gift card, or else its discount. A typed word is no discount code, because it may be a title. */
+async function meanings_of(lines: Line[], takes_discounts: boolean) {
     const isbns = lines.map(line => line.code).filter(parse_isbn);
-    const books = isbns.length === 0 ? [] : [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${isbns.join()}`)).books];
-    const found = new Map<string, Book[]>();
-    for (const {code, scanned = code} of lines) {
-        const with_isbn = books.filter(book => book.isbn === code);
-        found.set(code, with_isbn.length > 0 ? with_isbn : await is_secret_code(scanned) ? [] : await books_with_sku(scanned));
+    const by_isbn = isbns.length === 0 ? [] : [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${isbns.join()}`)).books];
+    const found = new Map<string, Meaning>();
+    for (const {code, scanned = code, is_typed} of lines) {
+        const with_isbn = by_isbn.filter(book => book.isbn === code), books = with_isbn.length > 0 ? with_isbn : await books_with_sku(scanned);
+        const is_other = books.length === 0 && !parse_isbn(code), card = is_other ? await find_card(scanned) : undefined;
+        found.set(code, {books, card, discount: is_other && !card && takes_discounts && !is_typed ? await discount_code(scanned) : undefined});
     }
     return found;
 }
@@ -108,14 +119,18 @@ async function has_changed_since(item: number, time: number) {
 
 /** Returns the books that have changed since their scan. The version check alone misses a sale between
  *  the scan and the look-up, which can be late if the page was offline. */
-async function outdated_counts(lines: Line[], found: Map<string, Book[]>) {
+async function outdated_counts(lines: Line[], found: Map<string, Meaning>) {
     const outdated: Book[] = [];
     for (const {code, at = Date.now()} of lines)
-        for (const book of found.get(code) ?? []) if (await persist(() => has_changed_since(book.id, at)).catch(() => true)) outdated.push(book);
+        for (const book of found.get(code)?.books ?? []) if (await persist(() => has_changed_since(book.id, at)).catch(() => true)) outdated.push(book);
     return outdated;
 }
 
 const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
+
+/** The gift card that the customer at the counter has handed over. Only a scanned one has `card`. */
+export const offered_card = signal<{code: string; card?: FoundCard}>({code: ''});
+export const forget_card = () => { offered_card.value = {code: ''}; };
 
 export class ScanList {
     readonly state;
@@ -137,11 +152,15 @@ export class ScanList {
         this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined, give_back: [...give_back, ...tenders.filter(({code}) => !code)]});
     }
 
-    change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
+    change(change: Partial<State>) {
+        // The next customer must not pay with this card.
+        if (this.kind === 'counter' && change.lines && change.lines.some(book_of) !== this.lines.some(book_of)) forget_card();
+        this.state.value = {...this.state.value, ...change};
+    }
 
-    scan(text: string) {
-        const code = parse_isbn(text) ?? text;
-        this.lines = [{id: random_key(), code, scanned: text, at: Date.now(), copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
+    scan(text: string, is_typed = false) {
+        const code = parse_isbn(text) ?? text, {books, last4} = this.lines.find(line => line.code === code) ?? {};
+        this.lines = [{id: random_key(), code, scanned: text, is_typed, at: Date.now(), copies: 1, books, last4}, ...this.lines];
         if (this.report.value.booked) this.report.value = {};
         void this.look_up();
     }
@@ -183,15 +202,28 @@ export class ScanList {
             const lines = this.lines.filter(line => !line.books).slice(-lookups_max);
             if (lines.length === 0) break;
             let has_failed = false;
-            const found = await persist(failures => { has_failed = failures > 0; return books_by_code(lines); })
+            const found = await persist(failures => { has_failed = failures > 0; return meanings_of(lines, this.kind === 'counter' || this.kind === 'order'); })
                 .catch(({problem}: Refusal) => { this.report.value = {problem}; });
             if (!found) break;
             const outdated = this.kind === 'count' ? await outdated_counts(lines.filter(({at = Infinity}) => has_failed || Date.now() - at > late_ms), found) : [], {recount = []} = this.state.value;
-            const is_outdated = ({code, books}: Line) => !books && found.get(code)?.some(book => outdated.includes(book));
+            const is_outdated = ({code, books}: Line) => !books && found.get(code)?.books.some(book => outdated.includes(book));
             if (outdated.length > 0) this.change({recount: [...outdated, ...recount.filter(({id}) => !outdated.some(book => book.id === id))]});
-            this.lines = this.lines.filter(line => !is_outdated(line)).map(line => found.has(line.code) ? {...line, books: found.get(line.code)} : line);
+            this.take(this.lines.filter(line => !is_outdated(line)), found);
         }
         this.is_looking_up = false;
+    }
+
+    /** Gives the lines their books. A discount code leaves the list, and so does a gift card at the counter. */
+    private take(lines: Line[], found: Map<string, Meaning>) {
+        const terms = lines.filter(({code}) => found.get(code)?.discount ?? (this.kind === 'counter' && found.get(code)?.card)).reverse();
+        this.lines = lines.filter(line => !terms.includes(line)).map(line => {
+            const meaning = found.get(line.code);
+            return meaning ? {...line, books: meaning.books, last4: meaning.card?.last4} : line;
+        });
+        for (const {card, discount} of terms.map(({code}) => found.get(code)!)) {
+            if (card) offered_card.value = {code: card.code, card};
+            else this.change({form: {...this.state.value.form, code: discount!}});
+        }
     }
 }
 
@@ -266,7 +298,7 @@ export class StockList<Kind extends StockKind = 'delivery' | 'count'> extends Sc
 
 export const scan_lists = {
     delivery: new StockList('delivery'), count: new StockList('count'), returns: new StockList('returns'),
-    counter: new ScanList('counter'), order: new ScanList('order', 'order=new'), picks: new ScanList('picks', 'settings=window'),
+    counter: new ScanList('counter', 'counter', 'localStorage'), order: new ScanList('order', 'order=new'), picks: new ScanList('picks', 'settings=window'),
 };
 
 /** The subject of the action that places a telephone order. Its answer may come while another page is shown. */
