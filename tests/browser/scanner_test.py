@@ -10,6 +10,7 @@ from urllib.parse import unquote
 
 import counter_test
 from office import isbn
+from proxy import Held
 from support.shop import wait_until
 
 SEED = int(os.environ.get('SCANNER_SEED', '1'))
@@ -120,6 +121,18 @@ class Scanner(WithBooks):
                     self.scan_at_each_control(lambda _, code: office.value('tracking') == code)
                 else:
                     self.scan_at_each_control(lambda _, code: office.all('.toast', f'{code} was ignored'))
+
+    def test_scans_wait_for_the_script_of_their_page(self):
+        office, held = self.office, Held()
+        self.addCleanup(held.release)
+        office.driver.execute_cdp_cmd('Network.clearBrowserCache', {})
+        self.proxy.faults['GET'].extend([held] * 20)
+        office.go('Goods in')
+        office.find('[aria-current=page]', 'Goods in')
+        office.scan(self.codes['Emma'], self.codes['Map'])
+        self.assertEqual([], office.all('#scan'))
+        held.release()
+        office.wait_lines([('Map', 1), ('Emma', 1)])
 
     def test_a_typed_number_stays_and_typing_is_no_scan(self):
         office = self.office

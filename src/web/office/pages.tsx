@@ -2,14 +2,13 @@
 import {useEffect} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {signal} from '../common/signal';
-import {BooksPage} from './books/books';
 import {CounterPage} from './counter/counter';
 import {Health} from './today/findings';
 import {Guide} from './today/guide';
 import {OrdersPage} from './orders/orders';
+import {hold_scans} from './scanning/reader';
 import {scan_lists} from './scanning/scans';
 import type {Shop} from './base/shop';
-import {StockPage} from './stock/stock_page';
 import './stock/supplier_order';
 import {load_more_texts, t} from './base/texts';
 import {LockOutWarning, TodayPage} from './today/today';
@@ -35,6 +34,7 @@ const rare_pages = signal<RarePages | null | undefined>(undefined);
 function Rare({page}: {page: (pages: RarePages) => preact.JSX.Element}) {
     const pages = rare_pages.use();
     useEffect(() => { if (!pages) void load_more_texts('rare').then(() => import('./rare_pages')).catch(() => null).then(loaded => { rare_pages.value = loaded; }); }, []);
+    useEffect(() => pages === undefined ? hold_scans(() => Boolean(rare_pages.value)) : undefined, [pages]);
     return pages ? page(pages) : pages === null ? <Notice kind="bad">{t.reload_page}</Notice> : null;
 }
 
@@ -63,7 +63,7 @@ function show_new_book({query}: Visit) {
     return rare(({NewBookPage}) => <NewBookPage isbn={query.get('isbn')} from={from} />);
 }
 
-const show_books = ({query}: Visit) => <BooksPage query={query} />;
+const show_books = ({query}: Visit) => rare(({BooksPage}) => <BooksPage query={query} />);
 
 function show_returns({query, is_owner}: Visit) {
     const number = Number(query.get('returns'));
@@ -99,12 +99,12 @@ export const pages: Page[] = [
     {parameter: 'book', under: 'books', show: ({query}) => rare(({BookPage}) => <BookPage key={query.get('book')} id={Number(query.get('book'))} />)},
     {parameter: 'new', under: 'books', show: show_new_book},
     {parameter: 'delivery', menu: {label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
-        show: () => <StockPage key="delivery" list={scan_lists.delivery} />},
+        show: () => rare(({StockPage}) => <StockPage key="delivery" list={scan_lists.delivery} />)},
     {parameter: 'reorder', menu: {label: t.reorder.title, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'}, show: () => rare(({ReorderPage}) => <ReorderPage />)},
     {parameter: 'returns', menu: {label: t.returns_menu, icon: 'M9 5L4 10l5 5M4 10h11a5 5 0 0 1 0 10h-3'}, show: show_returns},
     {parameter: 'unsold', under: 'returns', for_owners: true, show: ({query, shop}) => shop && rare(({UnsoldPage}) => <UnsoldPage query={query} />)},
     {parameter: 'count', menu: {label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
-        show: () => <StockPage key="count" list={scan_lists.count} />},
+        show: () => rare(({StockPage}) => <StockPage key="count" list={scan_lists.count} />)},
     {parameter: 'upload', menu: {label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
         show: ({query}) => rare(({UploadPage}) => <UploadPage chosen={query.get('upload')!} />)},
     {parameter: 'covers', under: 'upload', show: ({is_owner}) => rare(({CoversPage}) => <CoversPage is_owner={is_owner} />)},

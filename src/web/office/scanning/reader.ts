@@ -75,7 +75,21 @@ function refuse(why: string) {
 /** A short word is rather a name that a remote desktop has delivered in a burst. */
 const may_be_card = (code: string) => !parse_isbn(code) && readings_of(code).some(is_code) && /\d|.{12}/.test(code);
 
+/** The scans that wait for their page's script. */
+let held: string[] | undefined;
+
+/** Keeps the scans back. Returns a function that ends this, and hands them over if their page is shown. */
+export function hold_scans(is_shown: () => boolean) {
+    held = [];
+    return () => {
+        const codes = held ?? [];
+        held = undefined;
+        if (is_shown()) codes.forEach(hand_over);
+    };
+}
+
 function hand_over(code: string) {
+    if (held) return void held.push(code);
     const field = document.querySelector<HTMLInputElement>('[data-code]:read-write:focus') ?? page_field();
     refuse(field ? '' : t.refused_scan(code));
     if (!field) return;
