@@ -70,9 +70,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def serve(self):
         body = self.rfile.read(int(self.headers.get('Content-Length', 0))) or None
-        if self.command != 'GET':
+        method = 'GET' if self.path.endswith('/v1/sku-lookups') else self.command     # it only reads
+        if method != 'GET':
             self.server.keys.append(self.headers['Idempotency-Key'])
-        faults = self.server.faults[self.command]
+        faults = self.server.faults[method]
         status, headers, content = faults.popleft()(lambda: self.forward(body)) if faults else self.forward(body)
         self.send_response(status)
         for name, value in headers.items():
