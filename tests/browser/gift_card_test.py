@@ -4,6 +4,7 @@ import unittest
 import counter_test
 from counter_test import CONFIRM, F8
 from office import isbn
+from support.following import ctl, destroy, restore
 from support.shop import wait_until
 
 F7 = '\ue037'
@@ -156,6 +157,40 @@ class GiftCards(counter_test.AtTheCounter):
         office.fill(gift_card=code + '\n')
         office.find('.confirm button', 'Order with obligation to pay €9.00 by gift card')
         office.find('.option', 'your gift card pays for everything')
+
+
+class HeldCards(counter_test.AtTheCounter):
+    def test_a_held_card_pays_after_a_question_and_an_owner_releases_the_rest(self) -> None:
+        office, shop, codes = self.office, self.shop, ['BCDEBCDEBCDE1111', 'BCDEBCDEBCDE2222']
+        self.add('Emma', 2000, isbn=isbn(1))
+        for code in codes:
+            self.ask('POST', '/v1/gift-cards', {'code': code, 'amount': 3000})
+        ctl(shop, 'backup', shop.folder / 'copy')
+        destroy(shop)
+        restore(shop, shop.folder / 'copy')
+        shop.start()
+
+        self.join('Bea', 'staff')
+        self.open_counter()
+        office.scan(isbn(1), codes[0])
+        office.find('.scanned-card', 'It is held')
+        self.total('20.00')
+        self.keys(F7)
+        office.find('.asking', 'may have been spent')
+        office.click('.asking button', 'Yes')
+        office.find('a', '€10.00')
+        office.open('/office?cards')
+        office.find('.notice', 'Held cards do not pay')
+        self.assertEqual([], office.all('.notice button'))
+
+        self.join('Ann', 'owner')
+        office.open('/office?cards')
+        office.find('.cards td', '2222 Held')
+        self.assertEqual(1, len(office.all('.cards .pill')))
+        self.look('cards-held')
+        office.click('button', 'Release all cards')
+        office.click('.asking button', 'Yes')
+        wait_until(lambda: office.all('.cards') and not office.all('.cards .pill, .notice'), what='released cards')
 
 
 if __name__ == '__main__':
