@@ -38,9 +38,12 @@ def ledger_of(shop: Shop) -> list[Any]:
 
 
 def without_later_members(order: dict[str, Any]) -> dict[str, Any]:
-    """Release 0.5.0 has added `line` to the lines of checkouts, and 0.6.0 three amounts from the account."""
+    """Release 0.5.0 has added `line` to the lines of checkouts, and later ones members that follow from the account."""
     assert all(line.get('line', n) == n for n, line in enumerate(order['lines'], 1)), order
-    order = {name: order[name] for name in order if name not in ('due', 'adjustable', 'repayable')}
+    if 'refunded_to' in order:
+        assert sum(way['amount'] for way in order['refunded_to']) == order['refunded'], order
+    later = ('due', 'adjustable', 'repayable', 'refunded_to', 'give_back', 'undoable_refunds')
+    order = {name: order[name] for name in order if name not in later}
     return {**order, 'lines': [{name: line[name] for name in line if name != 'line'} for line in order['lines']]}
 
 

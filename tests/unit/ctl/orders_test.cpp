@@ -194,13 +194,14 @@ TEST_CASE("a refused change shows the shop's reason", "[ctl][orders]") {
 TEST_CASE("the list of orders continues after short pages", "[ctl][orders]") {
     const FakeShop shop([](const http::Request& request) {
         if (!request.parameter("after")) return http::json_response(R"({"orders":[],"next":20})");
-        return http::json_response(R"({"orders":[)" +
-                                   checkout_order(13, R"("status":"cancelled","payment":"unpaid")") + "," +
-                                   unpaid_order + R"(],"next":12})");
+        return http::json_response(
+            R"({"orders":[)" + checkout_order(13, R"("status":"cancelled","payment":"unpaid")") + "," +
+            checkout_order(12, R"("status":"open","payment":"unpaid","due":650,)" + hostile_customer) +
+            R"(],"next":12})");
     });
     const Ran ran = at(shop.address(), {"orders", "--unpaid", "--email=a+b@example.org", "--limit=1"});
-    CHECK(ran.out == "ORDER  PLACED                   STATE         DELIVERY  TOTAL  CUSTOMER\n"
-                     "   12  2026-01-31 23:30:00 UTC  open, unpaid  post      18.90  A?[2J\n");
+    CHECK(ran.out == "ORDER  PLACED                   STATE         DELIVERY   DUE  CUSTOMER\n"
+                     "   12  2026-01-31 23:30:00 UTC  open, unpaid  post      6.50  A?[2J\n");
     CHECK_THAT(ran.err, Catch::Contains("--after=12"));
     CHECK(last_request(shop) ==
           "GET /v1/orders?sort=newest&limit=1&email=a%2Bb%40example.org&payment=unpaid&after=20 ");
