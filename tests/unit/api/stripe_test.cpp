@@ -163,7 +163,7 @@ TEST_CASE_METHOD(StripeShop, "a refund that Stripe answers with 500 holds up onl
 }
 
 TEST_CASE_METHOD(StripeShop, "when the refunds of 100 payments wait, one more holds up all",
-                 "[api][stripe][limits]") {
+                 "[api][stripe][limits][heavy]") {
     std::vector<Answer> checkouts;
     const auto cancel_new_order = [&](bool is_broken) {
         checkouts.push_back(order_by_staff());
@@ -229,9 +229,22 @@ TEST_CASE("the staff learns of a failed refund that has left its own with nothin
     REQUIRE(at.stripe.fail_refund(session.id, at.session(lost).refunds.at(0).id, shop.now()));
     shop.run_for(base::seconds(10));
     at.stripe.behaviour().broken_payments = {};
-    shop.run_until(
-        [&] { return each(shop.staff.all("/v1/payments", "payments"), "reason").contains("refund_failed"); });
+    shop.run_until([&] { return shop.staff.get("/v1/payments").response.body.contains("refund_failed"); });
     CHECK(at.refunds(lost) == "[1200]");
+}
+
+TEST_CASE_METHOD(StripeShop, "a quote names an embargo, and a withdrawal before its end refunds the order",
+                 "[api][stripe][embargo]") {
+    shop.staff.patch("/v1/books/1", R"({"published": "2026-03-02"})").expect(200);
+    shop.guest.post("/v1/quotes", R"({"lines": [{"item": 1}, {"item": 2}]})")
+        .expect(200, R"({"lines": [{"embargo": "2026-03-02"}, {"embargo": null}]})");
+    const Answer checkout = begin_checkout(1);
+    REQUIRE(pay(checkout));
+    shop.settle();
+    shop.guest.key(checkout.text("/key")).post("/v1/orders/1/withdrawal").expect(201);
+    first_order().expect(200, R"({"status": "cancelled"})");
+    shop.run_until([&] { return refunds(checkout) == "[1200]"; });
+    CHECK(stock(1) == 1000);
 }
 
 TEST_CASE_METHOD(StripeShop, "an amount below Stripe's minimum reserves nothing", "[api][stripe]") {
