@@ -150,7 +150,7 @@ function Details(shown: Shown) {
             {order.due !== undefined && <HowToPay {...shown} />}
             {(refunded_to.length > 0 || is_failed) && (
                 <Fact title={t.refund}>
-                    {refunded_to.map(({method, amount, last4}, at) =>
+                    {refunded_to.map(({method, amount = 0, last4}, at) =>
                         <p key={at}>{last4 ? t.refunded_to_card(price(amount), last4) : (method === 'stripe' && waiting.length === 0 ? t.refunded_online : t.refunded)(price(amount))}</p>)}
                     {waiting.map(({id, amount}) => <Notice key={id} kind="info">{t.refund_waits(price(amount))}</Notice>)}
                     {is_failed && <Notice kind="warn">{t.refund_failed(price(refunds.at(-1)!.amount))}</Notice>}
