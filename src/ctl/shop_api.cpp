@@ -212,11 +212,12 @@ http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::
     return request;
 }
 
-boost::asio::awaitable<http::Response> send_purchase(ShopClient& shop, std::vector<Line> lines,
+boost::asio::awaitable<http::Response> send_purchase(Context& context, std::vector<Line> lines,
                                                      std::string key) {
     http::ClientRequest request = purchase_request(lines, key);
+    add_confirmation(context, request);
     try {
-        co_return co_await shop.send(std::move(request), Repeat::always);
+        co_return co_await context.shop.send(std::move(request), Repeat::always);
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; repeat it with --key=" + key +
                              " to learn the outcome: it will not be bought twice");

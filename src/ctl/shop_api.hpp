@@ -118,7 +118,7 @@ std::string purchase_key(Context& context);
 http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::string& key);
 /// POST /v1/orders. Every attempt has the same key, so the purchase is executed at most once. Throws
 /// CommandFailed; OutcomeUnknown names the key.
-boost::asio::awaitable<http::Response> send_purchase(ShopClient& shop, std::vector<Line> lines,
+boost::asio::awaitable<http::Response> send_purchase(Context& context, std::vector<Line> lines,
                                                      std::string key);
 
 // The journal

@@ -118,7 +118,7 @@ class CounterCommands(unittest.TestCase):
                          'the new code is [B-HJ-LNPR-VX2-9]{16};')
         self.assertIn('Void the sale', self.ctl('paid 1 --undo', status=1))
         self.assertIn('--key', self.ctl('counter --gift-cards=new:5.00 --pay=cash --key=second', status=2))
-        self.assertIn('does not have that much', self.ctl('gift-cards pay-out 2 --amount=0.01', status=1))
+        self.assertIn('does not have the balance', self.ctl('gift-cards pay-out 2 --amount=0.01', status=1))
         for role in ('catalog', 'order'):
             self.shop.kill(role, 0)
             self.shop.restart(role, 0)
@@ -150,6 +150,13 @@ class CounterCommands(unittest.TestCase):
         for name, expected in ('', ['back 1', 'front 1', 'front 2']), ('back', ['back 1']):
             rows = csv.DictReader(self.ctl(f'till {name} --closings').lstrip('\ufeff').splitlines())
             self.assertEqual(expected, [f'{row["till"]} {row["closing"]}' for row in rows])
+
+    def test_a_purchase_under_an_embargo_needs_its_confirmation(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        self.ctl('set 1 published=2099-02-01')
+        self.assertIn('--confirm=embargo', self.ctl('buy 1', status=1))
+        self.assertIn('Tides', self.ctl('buy 1 --confirm=embargo'))
 
     def test_the_value_of_the_stock_outlasts_the_file_that_has_it(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))

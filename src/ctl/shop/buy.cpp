@@ -32,13 +32,14 @@ boost::asio::awaitable<int> buy(Context& context) {
         lines.push_back(co_await find_line(context.shop, argument));
     std::string key = purchase_key(context);
     const int decimals = co_await shown_decimals(context);
-    const http::Response response = co_await send_purchase(context.shop, std::move(lines), std::move(key));
+    const http::Response response = co_await send_purchase(context, std::move(lines), std::move(key));
     print_order(context, response, decimals);
     co_return 0;
 }
 
 constexpr CommandOption buy_options[] = {
     {"key", "K", "The purchase's own key: the same key again is the same purchase."},
+    confirm_option,
 };
 
 } // namespace

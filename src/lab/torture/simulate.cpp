@@ -98,8 +98,7 @@ private:
     awaitable<Event> buy(Book book) {
         std::vector<Line> lines{Line{book.id, 1}};
         std::string key = context_.random.uuid();
-        const http::Response response =
-            co_await send_purchase(context_.shop, std::move(lines), std::move(key));
+        const http::Response response = co_await send_purchase(context_, std::move(lines), std::move(key));
         if (response.status == 409) co_return Event{Event::Kind::notice, book.title, "out of stock"};
         require_success(response);
         const Order order = parse<Order>(response);
