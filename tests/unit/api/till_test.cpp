@@ -601,7 +601,7 @@ TEST_CASE_METHOD(Till, "a restore keeps gift cards and closings", "[api][till]")
     shop.back_up();
     shop.restore();
     shop.run_for(base::seconds(10));
-    CHECK(balance() == 5000);
+    shop.staff.get("/v1/gift-cards").expect(200, R"({"gift_cards": [{"balance": 5000, "held": true}]})");
     shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 700})");
 }
 
