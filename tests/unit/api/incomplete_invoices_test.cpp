@@ -12,7 +12,7 @@ const std::string no_address = R"({"customer": {"name": "A School", "email": "of
 const std::string school = R"({"name": "A School", "address": )" + home_address + "}";
 
 struct Office : Counter {
-    Office() : Counter("seller = Marktstraße 1\ntax-number = DE111\n") {}
+    Office() : Counter("seller = Marktstraße 1\ntax-number = DE111\nunpaid-days = 1\n") {}
 
     /// Confirms nothing.
     Answer unasked(const std::string& step, std::string_view body = {}) const {
@@ -64,7 +64,12 @@ TEST_CASE_METHOD(Office, "every step that issues an invoice asks about a missing
     asks(path + "/invoices");
     unasked("cancellation").expect(200);
     asks(path + "/undo");
-    shop.skip(base::seconds(20 * 86'400));
+    for (int night = 0; night < 4; ++night) { // a jump would pause the cancellations
+        for (const char* process : {"catalog-0", "order-0", "frontend-0"})
+            shop.kill(process);
+        shop.skip(std::chrono::hours(20));
+        shop.restart_all();
+    }
     shop.run_until([&] { return shop.staff.get(path).text("/status") == "cancelled"; });
     asks(path + "/payment");
     unasked("shipment").expect(200);

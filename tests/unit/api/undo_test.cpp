@@ -194,7 +194,8 @@ TEST_CASE_METHOD(Office, "one press has one undo, which takes all of it back", "
     }
 }
 
-TEST_CASE_METHOD(Office, "where only the money can be taken back, the shop owes it again", "[api][undo]") {
+TEST_CASE_METHOD(Office, "a refund that is taken back alone is owed, or ends its lower price",
+                 "[api][undo]") {
     const auto [prices, methods] = GENERATE(table<std::string, std::vector<std::string>>(
         {{"with-tax", {"bank"}}, {"without-tax", {"gift_card", "cash"}}}));
     shop.staff.patch("/v1/settings", filled(R"({"prices": $})", prices)).expect(200);
@@ -205,13 +206,19 @@ TEST_CASE_METHOD(Office, "where only the money can be taken back, the shop owes 
         begin(methods);
         for (const Request& request : press.earlier)
             send(request);
+        shop.staff.remove(path + "/customer?confirm=open-order").expect(204); // "undo" is no longer offered
+        const State before = state();
         const boost::json::array refunds = list_in(send(press.request).json(), "refunds");
         if (refunds.empty()) continue;
-        shop.staff.remove(path + "/customer?confirm=open-order").expect(204); // no step can be undone now
         REQUIRE((offers("undo_refund") && !offers("undo")));
         CHECK(filled("$", order().at("undoable_refunds")) == each(refunds, "id"));
         for (const Json& refund : refunds) {
-            owes_again(refund);
+            if (press.request.path == "adjustments" && &refund == &refunds.back()) {
+                undo_refund(std::string(refund.at("id").as_string()));
+                is_as(before);
+            } else {
+                owes_again(refund);
+            }
             ++undone;
         }
     }
