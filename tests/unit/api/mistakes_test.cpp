@@ -112,7 +112,8 @@ TEST_CASE("an undone step leaves all sums as they were, and its customer is told
     at.new_mails();
 
     const Client once = at.staff.new_key();
-    const Json undone = once.post(at.path + "/undo", "{}").expect(200, R"({"tracking": null})").json();
+    const Json undone =
+        once.post(at.path + "/undo" + counter::any_invoice, "{}").expect(200, R"({"tracking": null})").json();
     CHECK(once.post(at.path + "/undo", "{}").json() == undone);
     CHECK(at.books() == before);
     if (mistake.mail.empty())

@@ -224,18 +224,19 @@ TEST_CASE_METHOD(Till, "a refund that was entered by mistake is taken back", "[a
     post("invoices").expect(201);
     const std::string id =
         post("returns", copies_of(2, 1, R"({"refund": 1190, "method": "cash"})")).text("/refunds/0/id");
-    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"refunded": 0, "balance": 0, "refunds": null,
-        "invoices": [{"total": 2260}, {"total": -1190}, {"total": 1190, "lines": [{"item": 2, "kept": true}]}]})");
+    shop.staff.remove(path + "/refunds/" + id)
+        .expect(200, R"({"refunded": 0, "balance": -1190, "refunds": null,
+        "invoices": [{"total": 2260}, {"total": -1190}]})");
     shop.staff.remove(path + "/refunds/" + id).expect(404);
     CHECK(account("assets:cash") == 0);
     reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
 }
 
-TEST_CASE_METHOD(Till, "an earlier refund that is taken back charges its own copy again", "[api][money]") {
+TEST_CASE_METHOD(Till, "an earlier refund that is taken back is owed for its own copy", "[api][money]") {
     sell(book_and_map);
     const std::string id = post("returns", copies_of(1, 1, R"({"refund": 1070})")).text("/refunds/0/id");
     post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201);
-    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"refunded": 1190, "balance": 0})");
+    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"refunded": 1190, "balance": -1070})");
     reports(R"({"takings": 2260, "refunds": 1190, "tax": 70})");
 }
 

@@ -150,7 +150,7 @@ TEST_CASE_METHOD(Massachusetts, "a returned copy pays the tax that a corrected s
         post("returns", copies_of(1, 1, R"({"refund": 1000, "method": "cash"})")).expect(201);
         correct("MA").expect(200);
         const std::string refund = shows(R"({"balance": 63})").text("/refunds/0/id");
-        shop.staff.remove(path + "/refunds/" + refund).expect(200, R"({"balance": 0})");
+        shop.staff.remove(path + "/refunds/" + refund).expect(200, R"({"balance": -937})");
         post("returns", R"({"lines": [], "refund": 937})").expect(201);
     }
     SECTION("after a payment that is taken back") {
@@ -340,7 +340,7 @@ TEST_CASE_METHOD(Brooklyn, "a wrong state leaves a single kept cent as it was", 
     correct("MA").expect(200, R"({"balance": -100})");
 }
 
-TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state leaves no debt", "[api][tax]") {
+TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state is owed", "[api][tax]") {
     const std::array<std::string, 3> states{"NY", "MA", "NH"};
     for (std::size_t n = 0; n < 24; ++n) {
         CAPTURE(n);
@@ -356,7 +356,8 @@ TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state leav
         if (!refunds_first) refund();
         if (!refunds_first) correct(states[n % 3]).expect(200);
         shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id")).expect(200);
-        correct(states[n % 3]).expect(200, R"({"balance": 0, "flags": null})");
+        const Answer corrected = correct(states[n % 3]).expect(200, R"({"flags": ["refund_due"]})");
+        CHECK(-corrected.number("/balance") == static_cast<std::int64_t>(1000 - 7 * n));
     }
 }
 

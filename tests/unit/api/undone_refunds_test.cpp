@@ -70,7 +70,7 @@ TEST_CASE_METHOD(Accountant, "the first method of a return's refund repays an ov
     }
     SECTION("the transfer is taken back") {
         undo_refund(returned.text("/refunds/1/id"));
-        shows(R"({"balance": 0})");
+        shows(R"({"balance": -1190, "flags": ["refund_due"]})");
         has({1070, 0}, {1190, 0}, {500, 500});
     }
 }
@@ -140,6 +140,8 @@ TEST_CASE_METHOD(Accountant, "the right refund has paid the rest of the debt, to
         const std::string id = take_back(2, 1280).text("/refunds/0/id");
         refund(1190);
         undo_refund(id);
+        shows(R"({"balance": -300})");
+        refund(300);
     }
     SECTION("the wrong one went by two methods") {
         pay(300, "cash");
@@ -147,6 +149,8 @@ TEST_CASE_METHOD(Accountant, "the right refund has paid the rest of the debt, to
         refund_by_bank(1070);
         undo_refund(wrong.text("/refunds/0/id"));
         undo_refund(wrong.text("/refunds/1/id"));
+        shows(R"({"balance": -420})");
+        refund(420);
     }
     SECTION("the right one goes by two methods") {
         take_back(1, 0);
@@ -228,7 +232,7 @@ TEST_CASE("an entry has only the parts of refunds that it changes", "[api][refun
     till.post("undo").expect(200, filled(R"({"refunded": $})", (refunds - 1) * 2260));
     till.shop.staff.remove(till.path + "/refunds/" + till.shows("{}").text("/refunds/3/id")).expect(200);
     till.shop.restart_all();
-    till.shows(filled(R"({"refunded": $, "balance": 0})", (refunds - 2) * 2260));
+    till.shows(filled(R"({"refunded": $, "balance": -2260})", (refunds - 2) * 2260));
     till.reports(filled(R"({"refunds": $})", (refunds - 2) * 2260));
 
     const std::string journal = till.shop.staff.get(filled("/v1/journal?order=$", order)).response.body;
