@@ -160,7 +160,9 @@ TEST_CASE("a sale at the counter takes a code, an exemption and a reference", "[
 
     const Client clerk = at.shop.staff.new_key();
     const std::string exempt = merged(sale, R"({"tax_exempt": "Library", "reference": "L-9"})");
-    clerk.post("/v1/sales", merged(exempt, R"({"code": "none"})")).expect(422, R"({"reason": "unknown"})");
+    at.shop.staff.new_key()
+        .post("/v1/sales", merged(exempt, R"({"code": "none"})"))
+        .expect(422, R"({"reason": "unknown"})");
     for (int attempt = 0; attempt < 2; ++attempt)
         clerk.post("/v1/sales", exempt)
             .expect(201, R"({"order": 2, "total": 4138, "exempt": true, "customer": {"reference": "L-9"}})");
