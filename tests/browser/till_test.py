@@ -10,6 +10,9 @@ class Till(counter_test.AtTheCounter):
         item = self.add('Emma', 2000)
         self.ask('POST', '/v1/tills/main/closings', {'counted': 15000})
         self.ask('POST', '/v1/sales', {'gift_cards': [{'code': 'PRINTED4711', 'amount': 2500}], 'payments': cash})
+        office.go('Takings')
+        office.find('.shares.cards tr', 'Cash €25.00')
+        self.look('sold-cards')
         self.join('Bob', 'staff')
         office.find('.day-takings tr', 'Cash, for gift cards €25.00')
 

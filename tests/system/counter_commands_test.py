@@ -6,6 +6,7 @@ import re
 import subprocess
 import unittest
 
+from support.following import destroy, restore
 from support.released_orders import send
 from support.shop import BIN, TIMEOUT_S, Shop
 
@@ -142,14 +143,28 @@ class CounterCommands(unittest.TestCase):
         self.shop.start()
         self.follow(('till front --close=150.00', '150.00'), ('till back --close=58.00', '58.00'),
                     ('counter --gift-cards=PRINTED-1:25.00 --pay=cash --till=Main', '25.00'),
-                    ('sales --by=method', r'gift cards.*cash +0 +25\.00'), ('till', r'main .* 25\.00\n$'),
-                    ('gift-cards release', 'no gift card is held'))
+                    ('sales --by=method', r'gift cards.*cash +0 +25\.00'), ('till', r'main .* 25\.00\n$'))
         for command in 'till Front --close=15000.00', 'till back --move=-1200.00':
             self.assertIn('--confirm=large-amount', self.ctl(command, status=1))
             self.ctl(command + ' --confirm=large-amount')
         for name, expected in ('', ['back 1', 'front 1', 'front 2']), ('back', ['back 1']):
             rows = csv.DictReader(self.ctl(f'till {name} --closings').lstrip('\ufeff').splitlines())
             self.assertEqual(expected, [f'{row["till"]} {row["closing"]}' for row in rows])
+
+    def test_cards_are_held_after_a_restore_until_they_are_released(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        self.ctl('counter --gift-cards=PRINTED-1:25.00,PRINTED-2:9.00 --pay=cash')
+        backup = self.shop.folder / 'night.shop'
+        self.ctl(f'backup {backup}')
+        destroy(self.shop)
+        restore(self.shop, backup)
+        self.shop.start()
+        self.assertIn('--confirm=restored-card', self.ctl('gift-cards pay-out 1 --amount=5.00', status=1))
+        self.follow(('gift-cards balance PRINTED-1', r'25\.00, and is held'),
+                    ('gift-cards pay-out 1 --amount=5.00 --confirm=restored-card', r'20\.00\n'),
+                    ('gift-cards', r'20\.00 *\n.* 9\.00 +held'), ('gift-cards release', 'no gift card is held'))
+        self.assertNotIn('held', self.ctl('gift-cards'))
 
     def test_a_purchase_under_an_embargo_needs_its_confirmation(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
