@@ -284,7 +284,8 @@ class Checkout(unittest.TestCase):
         self.to_button('later')
         self.addCleanup(self.staff, 'PATCH', '/v1/settings', {'copies_max': 3})
         self.staff('PATCH', '/v1/settings', {'copies_max': 1})
-        self.add_to_cart(BREAD)
+        self.browser.open('/?cart')
+        self.browser.click('.stepper button', '+')
         self.browser.open('/?checkout')
         self.browser.click(BUTTON, '€62.90')
         self.browser.find('[role=alert]', 'The shop has reached a limit')
@@ -482,7 +483,7 @@ class Checkout(unittest.TestCase):
         self.browser.find('.bill', 'FIVE')
 
     def use_card(self, amount):
-        code = uuid.uuid4().hex[:16].upper()
+        code = f'BCDFGHJKLNPR{amount}'
         card = self.staff('POST', '/v1/gift-cards', {'code': code, 'amount': amount})
         self.browser.click('[name=has_gift_card]')
         self.browser.type('#gift_card', code + '\n')
