@@ -168,7 +168,7 @@ TEST_CASE("a sale at the counter takes a code, an exemption and a reference", "[
             .expect(201, R"({"order": 2, "total": 4138, "exempt": true, "customer": {"reference": "L-9"}})");
     clerk.post("/v1/sales", merged(exempt, R"({"reference": "L-10"})")).expect(422);
     at.path = "/v1/orders/2";
-    at.post("invoices").expect(201);
+    at.post("invoices?confirm=incomplete-invoice").expect(201);
     for (const std::string& paper : {at.last_paper(), at.text_at(at.path + "/papers/receipt")})
         CHECK_THAT(paper, Contains("Exempt from tax: Library") && Contains("L-9"));
     CHECK(at.listed("q=L-9") == "[2]");
