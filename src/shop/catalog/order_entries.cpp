@@ -83,6 +83,7 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
             catalog_.rules_level() >= 15) {
             const Charges owed = kept_from_refund(before, purposes, made.refund_id.text());
             purposes.kept = plus(purposes.kept, owed, -1);
+            purposes.kept_for_tax = lesser(purposes.kept_for_tax, purposes.kept);
             after.owed = plus(owed, before.owed);
         }
         if (split_) divide_among_methods(purposes, before, after);

@@ -72,7 +72,7 @@ struct OwedReturns {
 /// The part of OrderView::owed for which the shop has no money now.
 Charges missing_funds(const OrderView& order);
 /// The money that the refund `id` has paid for returned copies, as far as `purposes` keep it now that the
-/// refund is taken back.
+/// refund is taken back. It has the present tax.
 Charges kept_from_refund(const OrderView& before, const Purposes& purposes, const std::string& id);
 /// The owed returns after `entry`, which leads from `before` to `after`. A refund pays the shop's other debts
 /// first, and then those for returned copies in proportion.

@@ -76,10 +76,14 @@ void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::st
 
 Charges kept_from_refund(const OrderView& before, const Purposes& purposes, const std::string& id) {
     const Purposes former = present_purposes(before);
-    Charges paid(purposes.kept.size());
-    for (const RefundPart& part : former.refunds)
-        if (part.refund == id && part.item != ItemId{}) paid[charge_of(part, before)] += part.amount;
-    return lesser(std::move(paid), beyond(free_kept(purposes), free_kept(former)));
+    const Charges prices = ordered_prices(before);
+    Charges paid(prices.size());
+    for (const RefundPart& part : former.refunds) {
+        if (part.refund != id || part.item == ItemId{}) continue;
+        const std::size_t i = charge_of(part, before);
+        paid[i] += part.price == 0 ? part.amount : fraction(prices[i], part.amount, part.price);
+    }
+    return lesser(std::move(paid), beyond(purposes.kept, former.kept));
 }
 
 bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, const std::string& id) {

@@ -357,7 +357,8 @@ TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state is o
         if (!refunds_first) correct(states[n % 3]).expect(200);
         shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id")).expect(200);
         const Answer corrected = correct(states[n % 3]).expect(200, R"({"flags": ["refund_due"]})");
-        CHECK(-corrected.number("/balance") == static_cast<std::int64_t>(1000 - 7 * n));
+        // Each correction rounds the tax.
+        CHECK(std::abs(corrected.number("/balance") + static_cast<std::int64_t>(1000 - 7 * n)) <= 1);
     }
 }
 
