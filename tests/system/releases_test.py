@@ -338,6 +338,7 @@ class Level13(Level12):
 class Level14(Level13):
     """It has purchase prices, an embargo, and a withdrawn order whose last return has also lowered the shipping."""
     release = 'level14'
+    opening = ['gift_cards.held']
 
     def check_shop(self, shop, shown, later_keys=()):
         valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
