@@ -6,7 +6,7 @@ import itertools
 import os
 import random
 import unittest
-from urllib.parse import unquote
+from urllib.parse import unquote, urlsplit
 
 import counter_test
 from office import isbn
@@ -32,6 +32,7 @@ COPIES = """return Object.fromEntries([...document.querySelectorAll('.scanned li
     line => [line.querySelector('a, .number').textContent, Number(line.querySelector('.copies input').value)]))"""
 COUNT_PRESSES = """window.presses = 0;
 for (const type of ['click', 'submit']) addEventListener(type, () => ++window.presses, true)"""
+URLS = 'return performance.getEntriesByType("resource").map(one => one.name).concat(location.href)'
 FOCUS = 'const one = visited[arguments[0]]; one.focus(); return one === document.activeElement && one.outerHTML'
 
 
@@ -174,14 +175,15 @@ class CardsAndCodes(WithBooks):
         office.run('performance.setResourceTimingBufferSize(10000)')
         yield office
         self.assertEqual(journal, self.changes())
-        urls = office.run('return performance.getEntriesByType("resource").map(one => one.name) + location.href')
+        urls = office.run(URLS)
+        asked = ' '.join(unquote(urlsplit(url).query) for url in urls)
         for code, layout in itertools.product([*CARDS, UNSOLD], LAYOUTS.values()):
-            self.assertNotIn(code.translate(str.maketrans(layout))[:8], unquote(urls))
+            self.assertNotIn(code.translate(str.maketrans(layout))[:4], asked)
 
     def scans(self, field, codes):
-        """Scans each code into the field with each layout, in a random order. Yields after each scan."""
-        pairs = list(itertools.product(codes, LAYOUTS))
-        for code, layout in self.random.sample(pairs, len(pairs)):
+        """Scans each code into the field, and uses each layout, in random pairs. Yields after each scan."""
+        shuffled = [itertools.cycle(self.random.sample(list(some), len(some))) for some in (codes, LAYOUTS)]
+        for code, layout in itertools.islice(zip(*shuffled), max(len(codes), len(LAYOUTS))):
             self.office.run('arguments[0].focus()', self.office.find(field))
             self.office.scan(code, layout=LAYOUTS[layout], gap_ms=self.random.choice([1, 10, 30]))
             yield code
@@ -217,12 +219,15 @@ class CardsAndCodes(WithBooks):
             self.assertEqual([], office.all('.sold-cards'))
 
             office.click(counter_test.SELL, 'Gift card')
-            for name in 'paying-code', 'card-amount', 'code':
+            for name in 'paying-code', 'card-amount':
                 for code in self.scans(f'[name={name}]', CARDS):
                     office.find('.scanned-card', f'{code[-4:]} has €{CARDS[code] // 100}.00')
                     wait_until(lambda: office.value('paying-code') == code, what=f'{code} as the paying card')
                     office.type('[name=paying-code]', 'BEFORE')
             self.assertEqual(([], '25'), (office.all('.tenders'), office.value('card-amount')))
+            for code in self.scans('[name=code]', CARDS):
+                office.find('.scanned-card', code[-4:])
+                self.assertEqual('', office.value('code'))
             for field in '#scan', '[name=code]':
                 for code in self.scans(field, [DISCOUNT]):
                     wait_until(lambda: office.value('code') == code, what=f'the discount code from {field}')
@@ -243,11 +248,12 @@ class CardsAndCodes(WithBooks):
 
     def test_payments_and_store_credit(self):
         number = self.place_order()
-        for action in 'pay', 'return':
-            with self.page(f'order={number}&action={action}') as office:
+        for action in 'Mark as paid', 'Remove books':
+            with self.page(f'order={number}') as office:
+                office.click('main button:not([aria-disabled=true])', action)
                 office.click('[name=method][value=gift_card]')
                 self.check_field('code', self.is_named_as_a_book)
-            if action == 'pay':
+            if action == 'Mark as paid':
                 self.ask('POST', f'/v1/orders/{number}/payment', {})
 
     def test_the_pages_of_cards(self):

@@ -3,7 +3,7 @@ import type {JSX} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import type {GiftCard, GiftCardHistory} from '../../common/api';
 import {Notice} from '../../common/parts';
-import type {Options} from '../../common/request';
+import {Options, pause} from '../../common/request';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
 import {Papers, read_page} from '../orders/papers';
@@ -21,6 +21,8 @@ import {Figure, report_ms} from './reports';
 
 const words = t.cards;
 const page_cards = 50;
+/** A scanner types faster, so the first characters of its code enter no URL. */
+const typing_pause_ms = 300;
 
 interface CardList { gift_cards: GiftCard[]; outstanding: number; next: number | null }
 
@@ -44,6 +46,8 @@ function Issue(): JSX.Element {
 
 async function read_cards(sought: string, pages: number, options: Options): Promise<CardList> {
     const all: CardList = {gift_cards: [], outstanding: 0, next: 0}, last4 = plain_code(sought).length === 4 ? `&last4=${encodeURIComponent(plain_code(sought))}` : '';
+    if (sought) await pause(typing_pause_ms);
+    options.signal?.throwIfAborted();
     for (let page = 0; page < pages && all.next !== null; ++page) {
         const answer = await staff_request<CardList>(`v1/gift-cards?limit=${page_cards}&after=${all.next}${last4}`, options);
         Object.assign(all, answer, {gift_cards: [...all.gift_cards, ...answer.gift_cards]});
@@ -70,13 +74,14 @@ const HeldPill = ({held}: Pick<GiftCard, 'held'>): JSX.Element | null => held ? 
 
 export function CardsPage({is_owner}: {is_owner: boolean}): JSX.Element {
     const [typed, setTyped] = useState(''), [pages, setPages] = useState(1), sought = plain_code(typed).length === 4 || readings_of(typed).some(is_code) ? typed : '';
-    const found = useFresh(`cards ${sought} ${pages}`, options => read_cards(sought, pages, options)), cards = found.refused ? undefined : found.value;
+    const [scans, setScans] = useState(0); // only the end of a scan tells its physical keys
+    const found = useFresh(`cards ${sought} ${pages} ${scans}`, options => read_cards(sought, pages, options)), cards = found.refused ? undefined : found.value;
     return (
         <>
             <PageHead title={t.counter.cards} hint={words.hint} />
             <div class="till">
                 <div class="stack">
-                    <div class="card padded"><Field name="find" data-scanner label={words.find} value={typed} change={setTyped} /></div>
+                    <div class="card padded"><Field name="find" data-scanner label={words.find} value={typed} change={setTyped} onscan={() => setScans(scans + 1)} /></div>
                     <Trouble {...found} />
                     {cards?.gift_cards.some(one => one.held) && <HeldCards is_owner={is_owner} />}
                     {cards && <ul class="counts sums"><Figure label={words.outstanding} text={price(cards.outstanding)} /></ul>}
