@@ -164,8 +164,7 @@ std::string show_sales(const Sales& sales, const Style& style) {
     std::string others;
     for (const std::string& currency : sales.other_currencies)
         others += "There are more sales in another currency: --currency=" + printable(currency) + "\n";
-    const std::string title =
-        sales.by == "gift-cards" ? "Money for gift cards, which is no takings yet," : "Sales";
+    const std::string title = sales.by == "gift-cards" ? "Money for gift cards (not yet takings)" : "Sales";
     return printable(title + " from " + sales.from + " to " + sales.to + ", in " + sales.currency) + "\n" +
            table.text(style) + others;
 }

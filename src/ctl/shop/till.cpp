@@ -156,13 +156,19 @@ std::vector<roles::json::NewCard> read_card_file(const std::string& file, const 
 }
 
 awaitable<int> import_cards(Context& context, std::string file, int decimals) {
-    std::int64_t added = 0, known = 0, sum = 0;
+    std::int64_t added = 0, known = 0, unfit = 0, sum = 0;
     const auto cards = read_card_file(file, context.options.setting("encoding").value_or(""), decimals);
     for (const roles::json::NewCard& card : cards) {
         co_await check_interruption(context);
         auto request = request_to(http::Verb::post, "/v1/gift-cards", record::to_json(card));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+        if (response.status == 409 && response.body.contains(":card-code")) {
+            context.warn("left out the card that ends in " + shop::CardCode::of(card.code).last4 +
+                         ": its code is that of a book or of goods");
+            ++unfit;
+            continue;
+        }
         const bool exists = response.status == 409 && response.body.contains(":card-exists");
         if (!exists) require_success(response);
         ++(exists ? known : added);
@@ -173,7 +179,7 @@ awaitable<int> import_cards(Context& context, std::string file, int decimals) {
     else
         context.out << "added " << added << " with " << amount(sum, decimals) << " in all; " << known
                     << " were known, and keep their balances\n";
-    co_return 0;
+    co_return unfit == 0 ? 0 : 1;
 }
 
 awaitable<int> list_gift_cards(Context& context, int decimals) {

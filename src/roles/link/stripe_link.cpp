@@ -157,9 +157,9 @@ Call<void> StripeLink::review_stray_refund(std::string payment_id, base::TimePoi
     std::int64_t left = stray.amount;
     for (const stripe::Refund& refund : refunds)
         left -= refund.failed ? 0 : refund.amount;
-    // Stripe lacks the last refund while it waits to be sent, or if others had left nothing to send. Only the
-    // staff's refund may go on waiting: the staff may have paid by hand after a failure that a restore has
-    // lost.
+    // Stripe does not list a refund that is unsent, or had nothing left to send. An unhandled refund of the
+    // staff will still be sent, so it has not failed. An automatic one must not be sent: the staff may have
+    // paid by hand after a failure that a restore has lost.
     const bool is_automatic = stray.refund == stray.id;
     const bool is_sent = std::ranges::contains(refunds, stray.refund, &stripe::Refund::entry);
     if (left <= 0 || !(is_sent || is_handled || is_automatic)) co_return base::result<void>();

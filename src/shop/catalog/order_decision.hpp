@@ -133,7 +133,7 @@ private:
     CatalogOutcome adjust(Adjustment adjustment, const std::optional<std::string>& refund_method = {});
     /// Publishes `adjusted` and its refund as one step.
     CatalogOutcome refund_adjustment(Entry adjusted, Booking booking, const std::string& method);
-    CatalogOutcome undo_refund(const std::string& id);
+    CatalogOutcome undo_refund(const std::string& id, bool customer_erased);
     CatalogOutcome remove_refund(const Refund& refund, std::string_view reason);
     Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const;
     /// A refund that is new and has failed gets order.refunded first, so that a late event cannot add it.

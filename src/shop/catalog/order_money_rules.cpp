@@ -136,14 +136,14 @@ CatalogOutcome OrderDecision::refund_adjustment(Entry adjusted, Booking booking,
     return commit_refund(std::move(refund), {.method = method});
 }
 
-CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
+CatalogOutcome OrderDecision::undo_refund(const std::string& id, bool customer_erased) {
     const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
     if (known == order_.refunds.end()) return Refused{Reason::no_refund};
     if (known->method.empty() || known->method == money_method::stripe)
         return Refused{Reason::refund_at_stripe};
     // A price that was lowered only for this refund rises again.
     if (const std::vector<Refund> undone = refunds_in_undo(order_);
-        catalog_.rules_level() >= 15 && undone.size() == 1 && undone.front().id == id &&
+        catalog_.rules_level() >= 15 && !customer_erased && undone.size() == 1 && undone.front().id == id &&
         last_step(order_)->kind == step_kind::adjustment)
         return undo();
     if (auto refusal = refuse_removal({*known})) return std::move(*refusal);

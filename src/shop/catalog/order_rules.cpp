@@ -167,7 +167,7 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& pay
         if (command.refunds) return adjust(*command.adjustment, payment.method);
         return adjust(*command.adjustment);
     case OrderAction::undo_refund:
-        return undo_refund(command.text);
+        return undo_refund(command.text, command.customer_erased);
     case OrderAction::replace_invoice:
         if (order_.invoice() == nullptr) return invoice(command.issuer.value_or(Issuer()), command.billing);
         credit(missing_figures(without_charges(order_)));

@@ -705,12 +705,8 @@ private:
                                    http::Verb verb = http::Verb::post) const {
         http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
         keyed.headers.emplace_back("Idempotency-Key", sent.key);
-        const bool may_invoice = keyed.path == "/v1/sales" || keyed.path == "/v1/checkouts" ||
-                                 keyed.path.starts_with("/v1/orders/");
         if (sent.confirms)
             keyed.query.emplace_back("confirm", "restored-card,incomplete-invoice,large-amount");
-        else if (may_invoice && context_.scenario.upgrade) // the previous level cannot ask
-            keyed.query.emplace_back("confirm", "incomplete-invoice");
         if (!till_name_.empty()) keyed.headers.emplace_back("Bookstore-Till", till_name_);
         return keyed;
     }
@@ -728,7 +724,8 @@ private:
         context_.seen.changes.push_back(sent);
         const json::value* questions = sent.answer.if_contains("questions");
         if (questions == nullptr || confirms) co_return sent;
-        expect(questions->at(0) == "incomplete-invoice", "the shop asks " + json::serialize(*questions));
+        expect(*questions == json::array{"incomplete-invoice"},
+               "the shop asks " + json::serialize(*questions));
         co_return co_await change(std::move(path), wanted.body, verb, true);
     }
 

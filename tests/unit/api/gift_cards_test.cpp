@@ -229,6 +229,43 @@ TEST_CASE("a restore also holds the cards of a backup of level 14", "[api][gift 
     old.shop.staff.get("/v1/gift-cards").expect(200, R"({"gift_cards": [{"held": true}]})");
 }
 
+TEST_CASE("until the upgrade ends, the shop does not wait for the questions of level 15",
+          "[api][gift cards]") {
+    counter::Counter old("invoices = always\n[consensus]\nfeature-level-max = 14\n");
+    const Client& staff = old.shop.staff;
+    old.place("{}");
+    old.post("invoices", R"({"replace": true})").expect(201);
+    staff.new_key().post("/v1/checkouts?confirm=embargo", cart()).expect(201);
+    staff
+        .post(
+            "/v1/sales",
+            R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}], "gift_cards": [{"code": "9781000000016", "amount": 1}]})")
+        .expect(201);
+    staff.post("/v1/tills/main/movements", R"({"amount": -999999})").expect(201);
+    staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=gift-cards").expect(200, R"({"rows": []})");
+}
+
+TEST_CASE_METHOD(Cards, "only a void tells the clerk to pay a sale back", "[api][gift cards]") {
+    path =
+        filled("/v1/orders/$",
+               shop.staff.post("/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})")
+                   .number("/order"));
+    post("undo").expect(200, R"({"give_back": [{"amount": 1070}]})");
+    post("payment", R"({"amount": 500, "method": "cash"})").expect(200);
+    post("returns", R"({"lines": [], "refund": 500})").expect(201);
+    post("undo").expect(200, R"({"balance": -500, "give_back": null})");
+}
+
+TEST_CASE_METHOD(Cards, "after an erasure, the refund of a lower price is owed again", "[api][gift cards]") {
+    place("{}");
+    post("payment", R"({"method": "cash"})").expect(200);
+    post("shipment").expect(200);
+    const std::string id =
+        post("adjustments", R"({"item": 1, "amount": -300, "refund": {}})").expect(201).text("/refunds/0/id");
+    shop.staff.remove(path + "/customer").expect(204);
+    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"balance": -300})");
+}
+
 TEST_CASE_METHOD(Cards, "a late payment debits no held card", "[api][gift cards]") {
     const Answer made =
         check_out(shop, with_card(merged(copies_of(1, 3), R"({"payment": "stripe"})"))).expect(201);

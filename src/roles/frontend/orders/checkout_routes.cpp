@@ -152,7 +152,7 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
         card = found;
     }
     // A card that can pay the minimum leaves nothing for Stripe. Below level 15, no discount gives way.
-    if (wanted.terms && (!card || card->balance < rest_min) && context.link.feature_level() >= 15)
+    if (wanted.terms && (!card || card->balance < rest_min) && context.link.has_level_15())
         wanted.rest_min = rest_min;
 
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
@@ -393,7 +393,7 @@ void mark_refused_later(const RouteContext& context, const shop::StoreCustomer& 
 Attempting refuse_checkout(const RouteContext& context, const json::NewCheckout& wanted,
                            std::optional<shop::Reserve> command, const std::string& key,
                            shop::StoreCustomer customer, http::Response refusal, base::TimePoint deadline) {
-    if (command && command->checkout && refusal.status < 500 && context.link.feature_level() >= 15) {
+    if (command && command->checkout && refusal.status < 500 && context.link.has_level_15()) {
         command->checkout->refused = true;
         const auto remembered = co_await context.link.reserve(*command, deadline);
         if (!remembered) co_return change_failure(remembered.error(), true);

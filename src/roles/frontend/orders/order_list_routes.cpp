@@ -162,15 +162,15 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
     if (const ReportRequest& asked = pending.request;
         !pending.by_owner && (!asked.has_methods() || asked.first != today || asked.last != today))
         co_return http::owners_only();
-    const std::uint64_t level = pending.request.by == "gift-cards" ? 15 : for_owners.level;
-    CO_CHECK(co_await context.levels.require(level, call_deadline()));
+    CO_CHECK(co_await context.levels.require(for_owners.level, call_deadline()));
 
     SalesSum sum;
     ReadSales wanted{pending.request.scope(view->settings.time_zone)};
     wanted.by_supply = pending.request.basis == "supply";
     wanted.with_country = pending.request.as_csv && pending.request.by == "day";
     wanted.by = pending.request.by;
-    for (bool more = true; more;) {
+    // Order servers of level 14 would answer with the sales of books.
+    for (bool more = wanted.by != "gift-cards" || context.link.has_level_15(); more;) {
         auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
             co_return http::problem_from(base::Errc::timed_out,
@@ -301,8 +301,9 @@ Handling shown_undoing(const RouteContext& context, ReadOrderAnswer found, const
     // A void removes the payments, so they are read from the sale as it was before the void's entries.
     std::vector<shop::Payment> payouts;
     ReadOrder wanted{.until = change.entry};
-    for (auto sale = found.order;
-         sale && sale->at_counter && sale->status != shop::order_status::completed;) {
+    auto sale = found.order;
+    const bool is_void = sale && sale->at_counter && sale->is_cancelled() && sale->payments.empty();
+    while (is_void && sale && sale->status != shop::order_status::completed) {
         wanted.number = sale->number;
         wanted.until = shop::EntryNumber{number(wanted.until) - 1};
         auto earlier = co_await context.link.read(wanted, request.deadline);

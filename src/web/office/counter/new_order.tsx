@@ -36,7 +36,7 @@ export function NewOrderPage({offered: {deliveries, tax_by_address, discounts}}:
     const billing = usePerson(['name', 'tax_number', ...address_parts], {name: person.value('name'), country: home}, 'name', [form, setForm], 'billing_');
     const place = {country: person.country, ...tax_by_address && {state: person.value('state'), postal_code: person.value('postal_code')}};
     const terms = terms_of(form);
-    const asked = {lines: lines.map(line => ({...line, wait: true})), special_order: true, delivery, ...is_sent && place, ...terms.priced};
+    const asked = {lines: lines.map(line => ({...line, wait: true})), special_order: true, delivery, payment: 'later', ...is_sent && place, ...terms.priced};
     const can_ask = lines.length > 0 && (!is_sent || (is_country(person.country) && !person.lacks_state));
     const answer = useQuote(list, can_ask ? asked : null);
     const quote = can_ask ? answer.value : undefined;
