@@ -5,7 +5,7 @@ from typing import Any
 
 from browser import EXPECTED_FAILURES, require_browser
 from owner import Owner
-from support.shop import Shop
+from support.shop import Shop, wait_until
 
 SETTINGS = '[checkout]\npayment = later\ndelivery = post 5.00 US\ntax = books 0\n'
 BOOKS = [{'id': 1, 'title': 'Walden', 'topic': 'Ponds', 'cost': 1000, 'stock': 10}]
@@ -108,6 +108,11 @@ class SalesTax(unittest.TestCase):
         self.assertEqual(['Concord School', 'Concord School', 'Concord Academy'],
                          [name.text for name in browser.all('.invoices bdi')])
         browser.look('invoices')
+        folder = self.shop.folder / 'downloads'
+        browser.driver.execute_cdp_cmd('Browser.setDownloadBehavior', {'behavior': 'allow', 'downloadPath': str(folder)})
+        browser.click('button', 'Download as CSV')
+        file, = wait_until(lambda: list(folder.glob('invoices-*.csv')), what='the download')
+        self.assertRegex(file.read_text(encoding='utf-8-sig'), r'^number,date,(?s:.*),Concord School,.*,-\d+\.\d\d,USD')
         browser.type('[type=search]', self.ask('GET', '/v1/invoices')['invoices'][-1]['number'] + '\n')
         browser.click('.invoices li:only-child a', 'Invoice')
         self.assertRegex(browser.sheets()[0], 'Concord Academy.*26.25')

@@ -107,7 +107,7 @@ class Undo(counter_test.AtTheCounter):
         office.open(f'/office?order={number}')
         self.act('Take a return', **{f'copies-{self.map}': '1'})
         self.assertNotIn('Undo a refund', office.find('.order').text)
-        self.ask('POST', '/v1/sales', {'lines': [{'item': self.map, 'quantity': 10}], 'payments': [{'method': 'cash'}]})
+        self.ask('POST', '/v1/sales', {'lines': [{'item': self.map, 'quantity': 9}], 'payments': [{'method': 'cash'}]})
         office.click('.next-step button:not([aria-disabled=true])', 'Undo the return')
         office.click(CONFIRM)
         office.click('.action button', 'Undo a refund')
