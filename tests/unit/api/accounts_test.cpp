@@ -115,11 +115,12 @@ TEST_CASE_METHOD(Counter, "the whole last day counts, and a late transfer opens 
     post("cancellation", R"({"reason": "unpaid"})")
         .expect(200, R"({"balance": 0, "actions": ["pay", "undo"]})");
     place(copies_of(2));
-    shop.staff.post("/v1/orders/1/payment").expect(409, R"({"short": [{"item": 2, "stock": 0}]})");
+    shop.staff.post("/v1/orders/1/payment" + any_invoice)
+        .expect(409, R"({"short": [{"item": 2, "stock": 0}]})");
     post("cancellation").expect(200);
     post("payment").expect(409);
     shop.staff.patch("/v1/settings", R"({"tax_number": "NEW"})").expect(200);
-    shop.staff.post("/v1/orders/1/payment").expect(200, R"({"status": "open", "payment": "paid",
+    shop.staff.post("/v1/orders/1/payment" + any_invoice).expect(200, R"({"status": "open", "payment": "paid",
         "invoices": [{"total": 1190}, {"total": -1190}, {"total": 1190, "issuer": {"tax_number": "NEW"}}]})");
     CHECK(stock(2) == 0);
 }
