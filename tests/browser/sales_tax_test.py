@@ -109,7 +109,8 @@ class SalesTax(unittest.TestCase):
                          [name.text for name in browser.all('.invoices bdi')])
         browser.look('invoices')
         folder = self.shop.folder / 'downloads'
-        browser.driver.execute_cdp_cmd('Browser.setDownloadBehavior', {'behavior': 'allow', 'downloadPath': str(folder)})
+        browser.driver.execute_cdp_cmd('Browser.setDownloadBehavior',
+                                       {'behavior': 'allow', 'downloadPath': str(folder)})
         browser.click('button', 'Download as CSV')
         file, = wait_until(lambda: list(folder.glob('invoices-*.csv')), what='the download')
         self.assertRegex(file.read_text(encoding='utf-8-sig'), r'^number,date,(?s:.*),Concord School,.*,-\d+\.\d\d,USD')

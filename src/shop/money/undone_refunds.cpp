@@ -81,7 +81,8 @@ Charges kept_from_refund(const OrderView& before, const Purposes& purposes, cons
     for (const RefundPart& part : former.refunds) {
         if (part.refund != id || part.item == ItemId{}) continue;
         const std::size_t i = charge_of(part, before);
-        paid[i] += part.price == 0 ? part.amount : fraction(prices[i], part.amount, part.price);
+        const std::int64_t amount = part.amount + part.deducted;
+        paid[i] += part.price == 0 ? amount : fraction(prices[i], amount, part.price);
     }
     return lesser(std::move(paid), beyond(purposes.kept, former.kept));
 }

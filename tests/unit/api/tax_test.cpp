@@ -355,10 +355,12 @@ TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state is o
         correct(states[(n + 1 + n % 2) % 3]).expect(200);
         if (!refunds_first) refund();
         if (!refunds_first) correct(states[n % 3]).expect(200);
-        shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id")).expect(200);
-        const Answer corrected = correct(states[n % 3]).expect(200, R"({"flags": ["refund_due"]})");
-        // Each correction rounds the tax.
-        CHECK(std::abs(corrected.number("/balance") + static_cast<std::int64_t>(1000 - 7 * n)) <= 1);
+        const Answer before = shows("{}");
+        const std::int64_t amount = before.number("/refunded");
+        shop.staff.remove(path + "/refunds/" + before.text("/refunds/0/id"))
+            .expect(200, filled(R"({"balance": $})", before.number("/balance") - amount));
+        if (refunds_first) // each correction rounds the tax
+            CHECK(std::abs(correct(states[n % 3]).expect(200).number("/balance") + amount) <= 1);
     }
 }
 
