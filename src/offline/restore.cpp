@@ -155,6 +155,8 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
     // With this file, doctor and the alert tell if the follower does not return.
     if (!sets.empty() && target.group == "order" && !target.rehearsal)
         storage::File(folder.path / "last-followed", storage::File::Mode::create).sync();
+    if (target.group == "catalog" && !target.currency.empty())
+        storage::write_currency(folder.path, target.currency);
     give_to_owner_of(data.path(), folder.path);
     if (target.rehearsal) mark_rehearsal(data.path()); // first: a crash must not leave the data without it
     storage::rename_durably(folder.path, data.path() / target.group);

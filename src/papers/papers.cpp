@@ -434,6 +434,9 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
                                                   const std::optional<shop::Billing>& billing) {
     if (entry.type == shop::entry_type::order_paid && (!order.is_unpaid() || order.is_cancelled()))
         return std::nullopt;
+    // The customer was told only of a payment that left a debt.
+    const bool takes_payment_back = entry.type == shop::entry_type::order_unpaid;
+    if (takes_payment_back && (order.is_cancelled() || order.balance <= entry.total)) return std::nullopt;
     // The page of such a shop calls it a cancellation, whose mail follows.
     if (entry.type == shop::entry_type::order_withdrawn && order.is_cancelled() &&
         !settings.offers_withdrawal())
@@ -455,9 +458,11 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     values["refund_follows"] = order.by_totals && !order.lapsed;
     values["offers_withdrawal"] = settings.offers_withdrawal();
     if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
-    if (entry.type == shop::entry_type::refund_undone) { // it reads like the undoing of that step
+    values["has_further_refunds"] = order.refunded > entry.refund;
+    if (entry.type == shop::entry_type::refund_undone ||
+        takes_payment_back) { // it reads like the undoing of a step
         values["on"].emplace_object()["order_undone"] = true;
-        values["undoes"].emplace_object()[shop::step_kind::refund] = true;
+        values["undoes"].emplace_object()[takes_payment_back ? "payment" : "refund"] = true;
         values["entry"].as_object().erase("refund");
     }
     // A former e-mail address may be a stranger's.

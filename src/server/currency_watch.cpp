@@ -19,16 +19,9 @@ std::string currency_in(const std::filesystem::path& folder) {
     return code;
 }
 
-void write_currency(const std::filesystem::path& folder, const std::string& code) {
-    storage::File file(folder / storage::currency_file, storage::File::Mode::truncate);
-    file.append(code + "\n");
-    file.sync_data();
-    storage::sync_directory(folder);
-}
-
 /// Fixes the currency. The catalog's copy goes, so that the owner has one file to remove after a mistake.
 void fix_currency(const std::filesystem::path& data_dir, const std::string& code) {
-    write_currency(data_dir, code);
+    storage::write_currency(data_dir, code);
     std::filesystem::remove(data_dir / "catalog" / storage::currency_file);
 }
 
@@ -64,7 +57,7 @@ roles::Disks with_currency(roles::Disks disks, const cluster::Config& config) {
         const std::filesystem::path folder = config.data_dir / group;
         if (group == "catalog" && currency_in(config.data_dir).empty() &&
             currency_in(folder) != config.currency)
-            write_currency(folder, config.currency);
+            storage::write_currency(folder, config.currency);
         return disk;
     };
     return disks;

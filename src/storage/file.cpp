@@ -215,6 +215,13 @@ void sync_directory(const std::filesystem::path& directory, Env& env) {
     File(directory, File::Mode::read, env).sync();
 }
 
+void write_currency(const std::filesystem::path& folder, const std::string& code) {
+    File file(folder / currency_file, File::Mode::truncate);
+    file.append(code + "\n");
+    file.sync_data();
+    sync_directory(folder);
+}
+
 void create_directory_durably(const std::filesystem::path& directory) {
     if (std::filesystem::is_directory(directory)) return;
     const auto parent = std::filesystem::absolute(directory).parent_path();

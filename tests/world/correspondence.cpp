@@ -216,6 +216,7 @@ void Correspondence::read_mail(Reading& text, const Deal& deal, const Deal& befo
     text.may_say("New total: #", deal.bill);
     text.may_say("Paid: #", sum_of(deal.paid));
     text.may_say("Refunded: #", sum_of(deal.refunded));
+    text.may_say("The refunds for this order add up to #", sum_of(deal.refunded));
     text.may_say("We owe you #", deal.owed());
     const std::int64_t demand = demand_in(text);
     if (confirms || demand != 0) text.compare("the demand", demand, static_cast<double>(deal.due()));

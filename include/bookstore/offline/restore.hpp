@@ -16,13 +16,14 @@ namespace bookstore::offline {
 struct RestoreTarget {
     std::string group; ///< "catalog" or "order"
     unsigned slot = 0;
-    std::size_t slots = 0;           ///< of the group
+    std::size_t slots = 0;                             ///< of the group
     std::uint64_t feature_level = base::feature_floor; ///< that the group begins with
-    bool rehearsal = false;          ///< see mark_rehearsal()
-    bool until_damage = false;       ///< of a following backup: takes the intact beginning of a damaged log
+    bool rehearsal = false;                            ///< see mark_rehearsal()
+    bool until_damage = false; ///< of a following backup: takes the intact beginning of a damaged log
     std::uint64_t shop_id = 0; ///< of the other group, if that serves; a backup with another id is refused
     std::optional<base::WallTime> until{}; ///< of a following backup: leaves out what it has received later
     std::string owner_code{};              ///< the hash of a link for the shop's owner; empty: none
+    std::string currency{};                ///< of the backup's prices; empty: unknown
 };
 
 struct Restored {

@@ -454,7 +454,8 @@ struct StaffChanged {
     }
     bool operator==(const StaffChanged&) const = default;
 };
-/// A refusal that follows from the settings or the staff. Nothing changed; the key can be used again.
+/// A refusal that follows from the settings or the staff. Nothing changed. The key of a checkout stays
+/// refused; other keys can be used again.
 struct Denied {
     enum class Reason : std::uint8_t {
         paused,

@@ -113,6 +113,8 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 inline constexpr std::string_view rehearsal_mark = "rehearsal";
 /// This file of a data directory has the code of the currency in which the shop has sold.
 inline constexpr std::string_view currency_file = "currency";
+/// Writes that file into `folder`, durably.
+void write_currency(const std::filesystem::path& folder, const std::string& code);
 
 /// The directory that a process writes to, locked against other processes. The kernel releases the lock
 /// (flock) when the process ends.

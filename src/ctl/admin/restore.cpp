@@ -97,6 +97,7 @@ RestoredGroup restore_from(Context& context, const offline::BackupInput& input, 
     const std::string code =
         base::sha256_hex(single_host_files().at("secret")).substr(0, roles::secret_digits);
     if (!config.admin_secret_file.empty()) target.owner_code = roles::stored_hash_of(code);
+    target.currency = config.currency;
     target.rehearsal = context.options.has("rehearsal");
     target.until_damage = context.options.has("until-damage");
     target.until = restored_until(context.options);

@@ -44,6 +44,7 @@ boost::json::array parse_sold_cards(Context& context, const std::string& text, i
         const std::int64_t money = parse_money("gift-cards", part.substr(colon + 1), decimals);
         cards.push_back(
             boost::json::object{{"code", card_code(context, part.substr(0, colon))}, {"amount", money}});
+        if (context.options.has("top-up")) cards.back().as_object()["new"] = false;
     }
     return cards;
 }
@@ -102,6 +103,7 @@ constexpr CommandOption counter_options[] = {
      "cash, card, bank, voucher or gift_card=CODE. One\nwithout an amount pays the rest; a gift card, what "
      "it can."},
     {"gift-cards", "CODE:AMOUNT,...", "Sells gift cards, or tops them up. `new` makes a code."},
+    {"top-up", "", "The cards of --gift-cards must exist, so that a mistyped code makes none."},
     till_option,
     {"tendered", "AMOUNT", "The cash that was handed over, for the change."},
     discount_option,

@@ -101,8 +101,8 @@ boost::asio::awaitable<int> run_settings(Context& context) {
     http::Response response = co_await fetch(context.shop, "/v1/settings");
     if (!arguments.empty()) {
         const int decimals = co_await fetch_decimals(context.shop);
-        const auto current =
-            with_json(response, [](const boost::json::value& all) { return all.as_object(); });
+        auto current = with_json(response, [](const boost::json::value& all) { return all.as_object(); });
+        current.emplace("codes", boost::json::array()); // the shop leaves an empty list out
         auto request = request_to(http::Verb::patch, "/v1/settings",
                                   boost::json::serialize(settings_patch(arguments, current, decimals)));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());

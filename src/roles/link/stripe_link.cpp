@@ -386,8 +386,9 @@ Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<sh
         std::optional<stripe::Request> request = stripe::create_refund(refund);
         base::result<std::string> answer = Errc::invalid_argument;
         if (request) answer = co_await client_.send(*request, deadline);
-        // Stripe repeats this failure for a day. Each attempt tries to note that.
-        if (!answer && answer.error() == Errc::outcome_unknown)
+        // Stripe repeats a 500 for a day, and a key may lack the right to refund. Each attempt tries to note
+        // that.
+        if (!answer && (answer.error() == Errc::outcome_unknown || answer.error() == Errc::unreachable))
             std::ignore = co_await note_waiting(entry, deadline);
         if (!answer && answer.error() != Errc::invalid_argument) co_return answer.error();
         const auto created = answer ? stripe::parse_refund(*answer) : std::nullopt;

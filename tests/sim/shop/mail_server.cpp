@@ -112,7 +112,13 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
             return order.placed->lines.size() == 1 && !entry.booking->embargo->day.empty() &&
                    !state.waits() && !state.withdrawn;
         };
-        const bool may_be_no_news = entry.type == shop::entry_type::embargo_changed && !has_new_day();
+        // The customer was told only of a payment that left a debt.
+        const auto was_part_payment = [&] {
+            const Ledger::OrderState& state = *ledger.orders.at(number(entry.order)).states.at(id);
+            return state.status != "cancelled" && state.balance() > entry.total;
+        };
+        const bool may_be_no_news = (entry.type == shop::entry_type::embargo_changed && !has_new_day()) ||
+                                    (entry.type == shop::entry_type::order_unpaid && !was_part_payment());
         const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice &&
                                     !may_be_no_news && outside::may_concern_customer(entry) &&
                                     with_customer.contains(entry.order);

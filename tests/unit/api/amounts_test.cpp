@@ -41,6 +41,25 @@ struct Reader : counter::Counter {
     }
 };
 
+TEST_CASE_METHOD(Reader, "a part payment that is taken back is corrected by mail", "[api][amounts]") {
+    place("{}");
+    post("payment", R"({"amount": 500})").expect(200);
+    post("payment").expect(200);
+    mails();
+    shop.staff.remove(path + "/payment").expect(200);
+    CHECK(mails().empty()); // the customer still knows the right rest
+    shop.staff.remove(path + "/payment").expect(200);
+    CHECK_THAT(mails(), Contains("5.00 for your order 1 by mistake") && Contains("Please pay €10.70"));
+}
+
+TEST_CASE_METHOD(Reader, "each mail of a refund by several ways names their sum", "[api][amounts]") {
+    place(card_of(400));
+    post("payment", R"({"method": "cash"})").expect(200);
+    mails();
+    post("cancellation").expect(200);
+    CHECK_THAT(mails(), Contains("We are refunding €6.70") && Contains("add up to €10.70"));
+}
+
 TEST_CASE("a confirmation asks only for what the gift card leaves", "[api][amounts]") {
     const auto [payment, on_card] =
         GENERATE(table<std::string, int>({{"stripe", 1000}, {"later", 1000}, {"later", 5000}}));

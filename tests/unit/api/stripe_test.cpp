@@ -162,6 +162,16 @@ TEST_CASE_METHOD(StripeShop, "a refund that Stripe answers with 500 holds up onl
     CHECK_FALSE(is_stuck());
 }
 
+TEST_CASE_METHOD(StripeShop, "a refund that the key has no right to make shows as waiting", "[api][stripe]") {
+    const Answer paid = order_by_staff();
+    stripe.behaviour().forbidden = "POST /v1/refunds";
+    shop.staff.post("/v1/orders/1/cancellation").expect(200);
+    shop.run_for(base::seconds(5));
+    first_order().expect(200, R"({"flags": ["refund_waiting"]})");
+    stripe.behaviour().forbidden = "";
+    shop.run_until([&] { return refunds(paid) == "[1200]"; });
+}
+
 TEST_CASE_METHOD(StripeShop, "when the refunds of 100 payments wait, one more holds up all",
                  "[api][stripe][limits][heavy]") {
     std::vector<Answer> checkouts;
