@@ -55,6 +55,7 @@ class Settings(unittest.TestCase):
         owner.enter('person', 'packer\n')
         link = owner.find('#link').get_property('value')
         owner.look('staff')
+        owner.find('label:has([value=staff])', 'Sees today’s takings, and can read the settings')
         owner.run('window.confirm = () => true')
         owner.click('button', 'Sign out')
         wait_until(lambda: [one['devices'] for one in self.ask('GET', '/v1/staff')['staff']] == [0, 0])
