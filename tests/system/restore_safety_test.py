@@ -77,6 +77,18 @@ class RestoreSafety(unittest.TestCase):
         config, = shop.folder.glob('bookstore/restore-*/localhost/bookstored.conf')
         self.assertNotIn('feature-level-max', config.read_text())
 
+    def test_the_restored_shop_starts_in_no_other_currency(self):
+        shop = self.shop
+        sale = shop.post('/v1/orders', {'lines': [{'item': 1, 'quantity': 1}]}, headers=shop.administrator)
+        self.assertEqual(201, sale.status)
+        ctl(shop, 'backup', self.file)
+        destroy(shop)
+        restore(shop, self.file)
+        done = subprocess.run([BIN / 'bookstored', f'--config={shop.config}', '--role=catalog', '--id=0',
+                               f'--data-dir={shop["catalog", 0].data}', '--shop.currency=CHF'],
+                              capture_output=True, text=True, timeout=TIMEOUT_S)
+        self.assertIn('this shop has sold in', done.stderr)
+
     def test_it_ends_all_sign_ins_and_prints_the_owners_link(self):
         shop = self.shop
         tokens = [self.sign_in(self.invite(*person)).json()['token'] for person in (('ann', 'owner'), ('bob', 'staff'))]
