@@ -82,7 +82,7 @@ Charges kept_from_refund(const OrderView& before, const Purposes& purposes, cons
         if (part.refund != id || part.item == ItemId{}) continue;
         const std::size_t i = charge_of(part, before);
         const std::int64_t amount = part.amount + part.deducted;
-        paid[i] += part.price == 0 ? amount : fraction(prices[i], amount, part.price);
+        paid[i] += std::max(amount, part.price == 0 ? 0 : fraction(prices[i], amount, part.price));
     }
     return lesser(std::move(paid), beyond(purposes.kept, former.kept));
 }

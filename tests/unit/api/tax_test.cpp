@@ -356,11 +356,11 @@ TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state is o
         if (!refunds_first) refund();
         if (!refunds_first) correct(states[n % 3]).expect(200);
         const Answer before = shows("{}");
-        const std::int64_t amount = before.number("/refunded");
-        shop.staff.remove(path + "/refunds/" + before.text("/refunds/0/id"))
-            .expect(200, filled(R"({"balance": $})", before.number("/balance") - amount));
-        if (refunds_first) // each correction rounds the tax
-            CHECK(std::abs(correct(states[n % 3]).expect(200).number("/balance") + amount) <= 1);
+        shop.staff.remove(path + "/refunds/" + before.text("/refunds/0/id")).expect(200);
+        const std::int64_t owed =
+            before.number("/refunded") - (refunds_first ? 0 : before.number("/balance"));
+        // Each correction rounds the tax.
+        CHECK(std::abs(correct(states[n % 3]).expect(200).number("/balance") + owed) <= 1);
     }
 }
 

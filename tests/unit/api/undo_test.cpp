@@ -194,8 +194,7 @@ TEST_CASE_METHOD(Office, "one press has one undo, which takes all of it back", "
     }
 }
 
-TEST_CASE_METHOD(Office, "a refund that is taken back alone is owed, or ends its lower price",
-                 "[api][undo]") {
+TEST_CASE_METHOD(Office, "where only the money can be taken back, the shop owes it again", "[api][undo]") {
     const auto [prices, methods] = GENERATE(table<std::string, std::vector<std::string>>(
         {{"with-tax", {"bank"}}, {"without-tax", {"gift_card", "cash"}}}));
     shop.staff.patch("/v1/settings", filled(R"({"prices": $})", prices)).expect(200);
@@ -207,18 +206,12 @@ TEST_CASE_METHOD(Office, "a refund that is taken back alone is owed, or ends its
         for (const Request& request : press.earlier)
             send(request);
         shop.staff.remove(path + "/customer?confirm=open-order").expect(204); // "undo" is no longer offered
-        const State before = state();
         const boost::json::array refunds = list_in(send(press.request).json(), "refunds");
         if (refunds.empty()) continue;
         REQUIRE((offers("undo_refund") && !offers("undo")));
         CHECK(filled("$", order().at("undoable_refunds")) == each(refunds, "id"));
         for (const Json& refund : refunds) {
-            if (press.request.path == "adjustments" && &refund == &refunds.back()) {
-                undo_refund(std::string(refund.at("id").as_string()));
-                is_as(before);
-            } else {
-                owes_again(refund);
-            }
+            owes_again(refund);
             ++undone;
         }
     }
