@@ -76,7 +76,7 @@ TEST_CASE_METHOD(SixOrders, "the list has each order as it is, and replicas leav
         CHECK(staff.get(filled("/v1/orders/$", ++number)).json() == order);
         for (const char* name :
              {"customer", "gross_by_rate", "decimals", "paid", "reduced_total", "refundable", "actions",
-              "address_lines", "delivery_label", "undoes", "due", "adjustable", "repayable"})
+              "address_lines", "delivery_label", "undoes", "due", "adjustable", "repayable", "refunded_to"})
             order.as_object().erase(name);
         for (Json& line : order.at("lines").as_array())
             line.as_object().erase("line");

@@ -145,7 +145,8 @@ TEST_CASE("a pause stops strangers, but neither the staff nor a payment under wa
     REQUIRE(shop.outside.stripe.pay(url.substr(url.rfind('/') + 1), shop.now()));
     shop.staff.get(waiting.header("Location")).expect(200, R"({"status": "ordered"})");
     save(shop, R"({"paused": false})");
-    customer.post("/v1/checkouts", cart()).expect(201);
+    customer.post("/v1/checkouts", cart()).expect(409, R"({"type": "urn:bookstored:shop-paused"})");
+    check_out(shop).expect(201);
 }
 
 TEST_CASE("a repeated checkout gets its order, whatever was saved since", "[api][settings]") {

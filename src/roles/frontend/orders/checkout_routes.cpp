@@ -516,7 +516,10 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         const std::uint64_t id = std::exchange(known.id, 0);
         attempt = co_await refuse_checkout(context, *body, std::move(command.value), key, customer,
                                            std::move(*refusal), request.deadline);
-        if (attempt.status != 201) co_await mark_refused(context, customer, id, request.deadline);
+        if (attempt.status == 503)
+            mark_refused_later(context, customer, id);
+        else if (attempt.status != 201)
+            co_await mark_refused(context, customer, id, request.deadline);
     } else {
         INVARIANT(command.value.has_value());
         shop::Reserve& reserve = *command.value;
