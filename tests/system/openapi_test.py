@@ -36,7 +36,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
           'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
-          'quoteSample': {'notice': 'Hello'}, 'lookUpBook': {'isbn': '9786000000011'},
+          'quoteSample': {'notice': 'Hello'}, 'lookUpSku': {'sku': 'Z-4'}, 'lookUpBook': {'isbn': '9786000000011'},
           'sellAtCounter': {**LINES, 'payments': [{'method': 'cash'}], 'tendered': 5000}, 'editSupply': {'minimum': 1}, 'orderFromSupplier': LINES,
           'returnToSupplier': LINES, 'writeCsvFile': {'rows': [{'cells': [{'text': 'Tides'}]}]},
           'moveCash': {'amount': 1, 'reason': 'Change'}, 'closeTill': {'counted': 1}, 'lookUpGiftCard': {'code': 'KEEPS-ITS-OWN-CODE'},
@@ -97,7 +97,9 @@ REFUSALS = [
     ('savePage', 413, dict(body=LARGE * 8)),
     ('savePage', 415, dict(body='a=1', headers=FORM)),
     *(('lookUpBook', status, dict(body={'isbn': isbn})) for status, isbn in ((404, '9786000000028'), (502, '9786000000035'), (413, LARGE))),
-    ('lookUpBook', 415, dict(body='a=1', headers=FORM)),
+    *((name, 415, dict(body='a=1', headers=FORM)) for name in ('lookUpBook', 'lookUpSku', 'releaseGiftCards')),
+    ('lookUpSku', 413, dict(body=LARGE)),
+    ('releaseGiftCards', 422, {'Idempotency-Key': 'the-first'}),
     ('getImage', 304, {'If-None-Match': '*'}),
     ('getImage', 404, dict(hash='0' * 64)),
     ('uploadImage', 412, dict(headers={'If-Match': '"1"'})),
@@ -216,6 +218,8 @@ REFUSALS = [
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
            ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/till_test.cpp
+           ('lookUpGiftCard', 409),     # tests/unit/api/gift_cards_test.cpp
+           ('buy', 409), ('buyByGet', 409),     # tests/unit/api/embargo_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
            ('reportStock', 422), ('reportMargins', 422), ('getStatement', 422)}
