@@ -321,19 +321,6 @@ class Level13(Level12):
             self.assertEqual((balance, flags), (undone['balance'], undone.get('flags')), undone)
         return new_types
 
-    def test_a_killed_shop_reaches_the_digests_that_it_has_shown(self):
-        """One group at a time: together they would record the order of the last sale."""
-        shop, shown = self.unpacked('killed')
-        for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
-            for process in processes:   # a higher level would change the digest
-                process.start(f'--consensus.feature-level-max={self.release.removeprefix("level")}')
-            for process in shop.of(role):
-                wait_until(process.ready, what=f'{process.name} being ready')
-                wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
-                self.assertEqual(shown[role]['digest'], process.get('/heartbeat').json()['digest'], process.name)
-            for process in processes:
-                process.kill()
-
 
 class Level14(Level13):
     """It has purchase prices, an embargo, and a withdrawn order whose last return has also lowered the shipping."""
@@ -354,6 +341,19 @@ class Level14(Level13):
             self.assertEqual((balance, adjustments, refunded),
                              (undone['balance'], len(undone.get('adjustments', [])), undone['refunded']))
         return new_types
+
+    def test_a_killed_shop_reaches_the_digests_that_it_has_shown(self):
+        """One group at a time: together they would record the order of the last sale."""
+        shop, shown = self.unpacked('killed')
+        for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
+            for process in processes:   # a higher level would change the digest
+                process.start(f'--consensus.feature-level-max={self.release.removeprefix("level")}')
+            for process in shop.of(role):
+                wait_until(process.ready, what=f'{process.name} being ready')
+                wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
+                self.assertEqual(shown[role]['digest'], process.get('/heartbeat').json()['digest'], process.name)
+            for process in processes:
+                process.kill()
 
 
 class C3dabca(ReleaseTest):
