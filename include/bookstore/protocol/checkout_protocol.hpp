@@ -91,7 +91,7 @@ struct ReadOrder {
     shop::EntryNumber until{}; ///< leaves out later entries; 0: none
     bool with_customer = false;
     bool with_mails = false;   ///< only with `with_customer`
-    bool with_account = false; ///< without it, see OrderView::strip_derived()
+    bool with_account = false; ///< only release 0.6.0 reads this; ShopLink::read() sets it
     bool with_shipment = false;
     bool with_erasure = false; ///< only with `with_customer`
     static constexpr auto fields() {

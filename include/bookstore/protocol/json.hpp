@@ -96,11 +96,10 @@ struct CheckoutChoices {
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
     std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
     std::vector<std::string> tax_classes = {};    ///< the first one is the default
-    bool accounts = false;                        ///< orders have accounts and invoices
     std::string prices = {};                      ///< "without-tax", or empty
     bool tax_by_address = false;                  ///< a quote needs `state` and `postal_code`
     std::vector<shop::Region> regions = {};       ///< of the countries whose addresses need one
-    std::vector<std::string> staff_payments = {}; ///< empty below level 11
+    std::vector<std::string> staff_payments = {}; ///< the methods that the staff may book
     bool discounts = false;                       ///< the settings have discount codes
     static constexpr auto fields() {
         using C = CheckoutChoices;
@@ -112,9 +111,8 @@ struct CheckoutChoices {
             field("pickup", &C::pickup, optional), field("tax_number", &C::tax_number, optional),
             field("terms_url", &C::terms_url, optional), field("privacy_url", &C::privacy_url, optional),
             field("url", &C::url, optional), field("tax_classes", &C::tax_classes, optional),
-            field("accounts", &C::accounts, optional), field("prices", &C::prices, optional),
-            field("tax_by_address", &C::tax_by_address, optional), field("regions", &C::regions, optional),
-            field("staff_payments", &C::staff_payments, optional),
+            field("prices", &C::prices, optional), field("tax_by_address", &C::tax_by_address, optional),
+            field("regions", &C::regions, optional), field("staff_payments", &C::staff_payments, optional),
             field("discounts", &C::discounts, optional));
     }
 };

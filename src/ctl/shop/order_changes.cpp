@@ -333,8 +333,6 @@ awaitable<int> correct_customer(Context& context) {
 awaitable<int> erase_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::delete_, order_path(context) + "/customer");
     const bool keeps = !context.options.has("with-invoices");
-    if (!keeps && context.options.has("keep-invoices"))
-        throw UsageError("erase: allowed is only one of --keep-invoices and --with-invoices");
     if (keeps) request.target += "?keep=invoices";
     const http::Response response = co_await send_order_change(context, std::move(request), "");
     require_success(response);
@@ -505,8 +503,7 @@ constexpr CommandOption customer_options[] = {{"key", "K", "The same key again i
                                               confirm_option};
 
 constexpr CommandOption erase_options[] = {
-    {"keep-invoices", "", "The recipients of invoices stay, as tax law demands: the default."},
-    {"with-invoices", "", "Also erases those recipients."},
+    {"with-invoices", "", "Also erases the recipients of invoices. Tax law demands\nthat you keep them."},
     confirm_option,
 };
 

@@ -175,13 +175,9 @@ Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::
     co_return std::move(ordered.front());
 }
 
-ReadOrder ShopLink::with_account(ReadOrder wanted) {
-    wanted.with_account = true;
-    return wanted;
-}
-
 Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
-    return ask(method::read_order, with_account(std::move(wanted)), deadline);
+    wanted.with_account = true;
+    return ask(method::read_order, wanted, deadline);
 }
 
 Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {

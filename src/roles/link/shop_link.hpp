@@ -79,8 +79,6 @@ public:
     /// Returns the reservation as it is afterwards; not_found when the catalog has forgotten it.
     Call<shop::Reservation> change(shop::ChangeReservation command, base::TimePoint deadline);
 
-    static ReadOrder with_account(ReadOrder wanted);
-    /// Reads an order, always including its account.
     Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
     /// `current` with the seller of the time when the order was placed, and with its delivery of that time.
     /// Bank details and all else stay current.

@@ -114,9 +114,8 @@ Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline)
     if (found.empty() || !found.front().is_open() || found.front().session != session.id)
         co_return base::result<void>();
     using Action = shop::ChangeReservation::Action;
-    const bool has_failed = session.has_failed && shop_.feature_level() >= 14;
-    auto command = shop::ChangeReservation::of(has_failed ? Action::payment_failed : Action::session_closed,
-                                               found.front(), author());
+    auto command = shop::ChangeReservation::of(
+        session.has_failed ? Action::payment_failed : Action::session_closed, found.front(), author());
     const auto changed = co_await shop_.change(std::move(command), deadline);
     if (!changed && changed.error() != Errc::not_found) co_return changed.error();
     co_return base::result<void>();

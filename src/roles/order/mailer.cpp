@@ -166,7 +166,7 @@ private:
             base::result<shop::EntryNumber> until = shop::EntryNumber{};
             if (!is_second) until = co_await end_of_change(entry, deadline);
             if (!until) co_return until.error();
-            const ReadOrder wanted = ShopLink::with_account({entry.order, "", *until, !mail.is_for_staff()});
+            const ReadOrder wanted{entry.order, "", *until, !mail.is_for_staff()};
             const base::TimePoint now = context_.node.scheduler.now();
             auto read = co_await orders_.read(wanted, now + (deadline - now) / 2);
             if (!read)

@@ -235,7 +235,7 @@ Handling OrderNode::purchase(const http::Request& request, Purchase wanted,
 }
 
 Handling OrderNode::find_order(const http::Request& request, OrderPath path) {
-    const ReadOrder wanted{.number = path.order, .with_account = true};
+    const ReadOrder wanted{path.order};
     CO_TRY(answer, co_await reader_.read(wanted, request.deadline));
     co_return answer.order ? Reply(*answer.order) : Reply(unknown_order());
 }

@@ -88,7 +88,6 @@ Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadli
     if (!entries.empty() && is_placement(entries.front()) && entries.front().number > answer.seen)
         co_return answer;
     answer.order = state_after(row.front(), entries, answer.seen);
-    if (!wanted.with_account) answer.order->strip_derived();
     for (const Entry& entry : entries) {
         if (wanted.with_shipment && entry.type == shop::entry_type::order_shipped)
             answer.shipped_at = entry.at;

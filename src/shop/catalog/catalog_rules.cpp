@@ -401,19 +401,6 @@ CatalogOutcome decide(Catalog& catalog, const SellAtCounter& sale) {
     return AlreadySold{order};
 }
 
-/// A frontend of a release without the journal sends no author, and cannot decode the details of a book.
-CatalogOutcome decide(Catalog& catalog, const Update& update) {
-    CatalogOutcome outcome = decide<Update>(catalog, update);
-    if (update.terms.author != Author{}) return outcome;
-    const auto original = [](const Book& book) {
-        return with_numbers_of({book.id, book.title, book.topic}, book);
-    };
-    if (const auto* made = std::get_if<Updated>(&outcome)) return Updated{original(made->book)};
-    if (const auto* refused = std::get_if<UpdateRefused>(&outcome))
-        return UpdateRefused{original(refused->book)};
-    return outcome;
-}
-
 } // namespace
 
 PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits) {

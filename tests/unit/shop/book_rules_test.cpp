@@ -256,15 +256,6 @@ TEST_CASE_METHOD(BookRules, "an import changes prices, details and stock only wh
     CHECK(last_entry().stock == std::vector<StockDelta>{{ItemId{2}, -4}});
 }
 
-TEST_CASE_METHOD(BookRules, "a frontend of a release without details gets outcomes that it can decode",
-                 "[shop][books]") {
-    edit(2, R"({"authors":["A"],"description":"D"})");
-    for (const std::int64_t delta : {1, -99})
-        CHECK(record::feature_level_of<CatalogOutcome>(shop.apply(encode(Update{ItemId{2}, delta, {}}))) ==
-              1);
-    CHECK(std::get<Updated>(apply(Update{ItemId{2}, 1, {}, terms("")})).book.authors == Lines{"A"});
-}
-
 TEST_CASE_METHOD(BookRules, "a default variant and a foreign id change no other book", "[shop][import]") {
     edit(1, R"({"isbn":"0131103628"})");
     const auto used = parsed<ImportBooks>(R"({"update":true,"defaults":{"variant":"used","topic":"t"},

@@ -81,8 +81,7 @@ struct ImportPath {
 Handling import_books(const RouteContext& context, http::Request& request, shop::ImportBooks batch,
                       BatchOptions options, Confirmation answers) {
     const auto names_class = [](const auto& row) { return !row.values.tax_class.empty(); };
-    if (context.link.feature_level() >= 14 &&
-        (names_class(batch.defaults) || std::ranges::any_of(batch.books, names_class))) {
+    if (names_class(batch.defaults) || std::ranges::any_of(batch.books, names_class)) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
         for (const shop::Tax& tax : view->settings.taxes)
             if (std::ranges::count(batch.tax_classes, base::lower_ascii(tax.tax_class)) == 0)

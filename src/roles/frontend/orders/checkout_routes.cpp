@@ -63,22 +63,19 @@ json::ShownQuote shown_quote(const shop::Quote& quote) {
     return shown;
 }
 
-/// Refuses staff-only members of the cart from other callers, and members that need a higher feature level.
-Checking<void> check_members(const RouteContext& context, const http::Request& request,
-                             const json::Cart& cart, bool has_due_days) {
+/// Refuses staff-only members of the cart from other callers.
+Checked<void> check_members(const RouteContext& context, const http::Request& request, const json::Cart& cart,
+                            bool has_due_days) {
+    if (is_staff(context.config, request)) return {};
+    if (cart.special_order) return http::problem(400, "only the staff may place a special_order");
+    if (!cart.costs().empty()) return http::problem(400, "only the staff may give a line a cost");
+
     const bool has_discount =
         cart.discount ||
         std::ranges::any_of(cart.lines, [](const json::CartLine& line) { return line.discount.has_value(); });
-    const bool has_terms = has_discount || cart.has_remarks() || has_due_days;
-    if (!is_staff(context.config, request)) {
-        if (cart.special_order) co_return http::problem(400, "only the staff may place a special_order");
-        if (!cart.costs().empty()) co_return http::problem(400, "only the staff may give a line a cost");
-        if (has_terms)
-            co_return http::problem(400,
-                                    "only the staff may give a discount, tax_exempt, reference or due_days");
-    }
-    if (has_terms || !cart.code.empty()) CO_CHECK(co_await context.levels.require(14, request.deadline));
-    co_return Checked<void>();
+    if (has_discount || cart.has_remarks() || has_due_days)
+        return http::problem(400, "only the staff may give a discount, tax_exempt, reference or due_days");
+    return {};
 }
 
 /// Refuses a discount code that the shop does not know, and limits the codes that strangers can try.
@@ -126,9 +123,8 @@ Handling under_current_settings(const RouteContext& context, base::TimePoint dea
 
 Attempting quote_under(const RouteContext& context, const shop::Settings& settings,
                        const json::NewQuote& body, const http::Request& request) {
-    CO_CHECK(co_await check_members(context, request, body, false));
+    CO_CHECK(check_members(context, request, body, false));
     CO_CHECK(check_code(context, request, settings, body.code));
-    if (!body.costs().empty()) CO_CHECK(co_await context.levels.require(14, request.deadline));
     const auto tariff = tariff_for(
         settings, body.delivery,
         {boost::to_upper_copy(body.country, std::locale::classic()), body.state, body.postal_code});
@@ -479,7 +475,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
             "random, visible ASCII characters.",
             "bad-idempotency-key");
     if (!body) co_return body.error();
-    CO_CHECK(co_await check_members(context, request, *body, body->due_days > 0));
+    CO_CHECK(check_members(context, request, *body, body->due_days > 0));
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff, node.scheduler.wall_now(),

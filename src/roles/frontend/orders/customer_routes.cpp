@@ -223,12 +223,8 @@ Handling correct_customer(const RouteContext& context, http::Request& request, O
     const ReadOrder wanted{.number = path.order, .with_customer = true};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
-    // Order servers below level 14 cannot store a mark.
-    const bool has_mark = !terms.key.empty() && context.link.feature_level() >= 14;
-    const std::string mark = has_mark ? correction_mark(terms.key, request.body) : "";
+    const std::string mark = terms.key.empty() ? "" : correction_mark(terms.key, request.body);
     const shop::Customer before = found->customer.value_or(shop::Customer());
-    if (record::has_member(request.body, "reference"))
-        CO_CHECK(co_await context.levels.require(14, request.deadline));
     if (use_of_key(before, mark) == KeyUse::none) {
         CO_CHECK(check_version(request, *found));
         CO_CHECK(co_await check_address(context, request, *found, answers.confirmed));

@@ -65,9 +65,8 @@ struct OrderFilter : ListOrders {
 };
 
 /// Translates `needs` into filters that the replicas can serve. The caller must filter by `needs` again.
-ListOrders for_replicas(ListOrders wanted, std::uint64_t level) {
+ListOrders for_replicas(ListOrders wanted) {
     wanted.with_mails = true;
-    if (wanted.needs == "overdue" && level < 14) wanted.needs = "payment"; // 0.5.0 has no index of deadlines
     const bool is_unpaid = wanted.needs == "payment" || wanted.needs == "overdue";
     wanted.flagged = wanted.flagged || wanted.needs == "refund";
     if (wanted.needs == "refund") wanted.needs.clear();
@@ -90,8 +89,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         books = record::own_json<json::FoundBooks>(answer.body).books;
         if (!books.empty()) filter.sought = books.front().title;
     }
-    if (filter.with_tests) CO_CHECK(co_await context.levels.require(14, request.deadline));
-    ListOrders wanted = for_replicas(filter, context.link.feature_level());
+    ListOrders wanted = for_replicas(filter);
     OrderList found;
     do {
         wanted.after = found.next.value_or(wanted.after);

@@ -81,7 +81,6 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     if (!tariff.value) co_return http::problem(400, tariff.problem);
     std::optional<shop::Customer> remarks = body.with_remarks(std::nullopt);
     if (remarks && body.lines.empty()) co_return http::problem(400, "tax_exempt and reference need lines");
-    if (remarks) CO_CHECK(co_await context.levels.require(14, request.deadline));
     for (std::size_t i = 0; i < body.cards.size(); ++i)
         CO_CHECK(co_await note_book(context, body.cards[i].code, body.gift_cards[i].code, request.deadline));
     shop::SellAtCounter sale = std::move(static_cast<shop::SellAtCounter&>(body));

@@ -45,7 +45,6 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                                            .terms_url = settings.terms_url,
                                            .privacy_url = settings.privacy_url,
                                            .url = config.checkout.url};
-    shown.checkout->accounts = true;
     shown.checkout->discounts = !settings.codes.empty();
     shown.checkout->prices = settings.prices;
     shown.checkout->staff_payments = staff_payments_of(settings);
