@@ -21,7 +21,7 @@ pkg_check_modules(cmark REQUIRED IMPORTED_TARGET libcmark-gfm)
 find_library(CMARK_EXTENSIONS cmark-gfm-extensions HINTS ${cmark_LIBRARY_DIRS} REQUIRED)
 target_link_libraries(PkgConfig::cmark INTERFACE ${CMARK_EXTENSIONS})
 
-# Asio and Beast are compiled once, in src/net/asio_impl.cpp, not into every file that includes them.
+# Asio and Beast are compiled once, in src/platform/net/asio_impl.cpp, not into every file that includes them.
 add_library(asio_settings INTERFACE)
 target_compile_definitions(asio_settings INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION

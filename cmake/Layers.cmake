@@ -1,10 +1,11 @@
-# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>] [UNITS <pattern>...])
+# bookstore_layer(<name> [FOLDER <path>] [WITHOUT <subfolder>...] [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>])
 #
-# A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
-# bookstore_<name>, with _ for a /. NEEDS are the layers whose headers it may include. Each call also appends a line
-# "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
+# A layer is the folder pair include/bookstore/<path> and src/<path>, built as the static library bookstore_<name>,
+# with _ for a /. The path defaults to the name. WITHOUT names the subfolders that are layers of their own.
+# NEEDS are the layers whose headers it may include. Each call also appends a line "<name> <path> <needs>" to
+# layers.txt in the build folder, which tests/checks/check-layers reads.
 # PRECOMPILES names a file in cmake/pch, which the layers above reuse.
-# With BOOKSTORE_SMALL_UNITS, the sources whose paths begin with a pattern of UNITS are a translation unit of their own.
+# In a layer that BOOKSTORE_SMALL_UNITS matches, each folder of sources is a translation unit of its own.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
@@ -42,16 +43,24 @@ function(bookstore_part part)
 endfunction()
 
 function(bookstore_layer name)
-  cmake_parse_arguments(ARG "" "PRECOMPILES" "NEEDS;LIBRARIES;UNITS" ${ARGN})
+  cmake_parse_arguments(ARG "" "FOLDER;PRECOMPILES" "WITHOUT;NEEDS;LIBRARIES" ${ARGN})
+  if(NOT ARG_FOLDER)
+    set(ARG_FOLDER ${name})
+  endif()
   list(JOIN ARG_NEEDS " " needs)
-  file(APPEND ${BOOKSTORE_LAYERS_FILE} "${name}: ${needs}\n")
+  file(APPEND ${BOOKSTORE_LAYERS_FILE} "${name} ${ARG_FOLDER} ${needs}\n")
 
   set(target ${library_of_${name}})
   if(NOT target)
     message(FATAL_ERROR "the layer ${name} is in no bookstore_part()")
   endif()
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${name}/*.cpp)
-  file(GLOB_RECURSE headers CONFIGURE_DEPENDS include/bookstore/${name}/*.hpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} src/${ARG_FOLDER}/*.cpp)
+  file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} include/bookstore/${ARG_FOLDER}/*.hpp)
+  list(REMOVE_ITEM sources src/${ARG_FOLDER}/main.cpp)
+  foreach(subfolder ${ARG_WITHOUT})
+    list(FILTER sources EXCLUDE REGEX "^src/${ARG_FOLDER}/${subfolder}/")
+    list(FILTER headers EXCLUDE REGEX "^include/bookstore/${ARG_FOLDER}/${subfolder}/")
+  endforeach()
   target_sources(${target} PRIVATE ${sources} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR}/include FILES ${headers})
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/src)
   foreach(layer ${ARG_NEEDS})
@@ -65,13 +74,12 @@ function(bookstore_layer name)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
 
-  if(ARG_UNITS AND BOOKSTORE_SMALL_UNITS AND NOT BOOKSTORE_JOIN)
+  if(BOOKSTORE_SMALL_UNITS AND name MATCHES "${BOOKSTORE_SMALL_UNITS}" AND NOT BOOKSTORE_JOIN)
     set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-    foreach(prefix "" ${ARG_UNITS}) # the last one that fits counts
-      file(GLOB_RECURSE unit RELATIVE ${CMAKE_SOURCE_DIR} src/${name}/*.cpp)
-      list(FILTER unit INCLUDE REGEX "^src/${name}/${prefix}")
-      string(MAKE_C_IDENTIFIER "${name}_${prefix}" group)
-      set_source_files_properties(${unit} PROPERTIES UNITY_GROUP ${group})
+    foreach(source ${sources})
+      cmake_path(GET source PARENT_PATH folder)
+      string(MAKE_C_IDENTIFIER ${folder} group)
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
     endforeach()
   endif()
 
@@ -183,7 +191,7 @@ function(bookstore_embed_folder layer folder name)
   set(source ${CMAKE_BINARY_DIR}/embedded/${variable}.cpp)
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT [=[
 #include <span>
-#include <bookstore/http/static_file.hpp>
+#include <bookstore/platform/http/static_file.hpp>
 namespace bookstore::@scope@ {
 extern const std::span<const http::StaticFile> @variable@;
 namespace {

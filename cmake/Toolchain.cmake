@@ -46,7 +46,7 @@ endif()
 
 # A clean build is faster this way, a build after a small change is slower.
 option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
-option(BOOKSTORE_SMALL_UNITS "Divide the layers that change most often (cmake/Layers.cmake)" OFF)
+set(BOOKSTORE_SMALL_UNITS "" CACHE STRING "A pattern of the layers that are compiled folder by folder")
 option(BOOKSTORE_JOIN "Join the layers into a few translation units (cmake/Layers.cmake)" OFF)
 set(BOOKSTORE_FILE_BY_FILE "" CACHE STRING "Layers that are compiled file by file, even with BOOKSTORE_UNITY")
 

@@ -5,12 +5,12 @@
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
+#include <bookstore/protocol/checkout.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/order_state.hpp>

@@ -1,6 +1,6 @@
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 

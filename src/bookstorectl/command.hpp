@@ -19,14 +19,14 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/ctl/shop_client.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
-#include "ctl/options.hpp"
-#include "ctl/output.hpp"
+#include "bookstorectl/options.hpp"
+#include "bookstorectl/output.hpp"
 
 namespace bookstore::ctl {
 

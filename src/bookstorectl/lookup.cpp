@@ -1,4 +1,4 @@
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <unistd.h>
 
-#include <bookstore/base/output.hpp>
-#include <bookstore/lab/commands.hpp>
+#include <bookstore/bookstorectl/lab/commands.hpp>
+#include <bookstore/platform/base/output.hpp>
 
 int main(int argc, char** argv) {
     sigset_t none; // unblock the signals that the parent process may have blocked

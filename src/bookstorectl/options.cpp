@@ -1,4 +1,4 @@
-#include "ctl/options.hpp"
+#include "bookstorectl/options.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +16,7 @@
 
 #include <bookstore/cluster/secret_file.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 namespace {

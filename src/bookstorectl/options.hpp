@@ -12,11 +12,11 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/bookstorectl/run.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/ctl/run.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/tls.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::ctl {

@@ -1,4 +1,4 @@
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

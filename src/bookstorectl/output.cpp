@@ -1,14 +1,14 @@
-#include "ctl/output.hpp"
+#include "bookstorectl/output.hpp"
 
 #include <algorithm>
 #include <cstdio>
 
 #include <unicode/uchar.h>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "import/book_csv.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace {

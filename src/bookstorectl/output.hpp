@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::ctl {
 

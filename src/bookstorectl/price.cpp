@@ -1,6 +1,6 @@
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 namespace {

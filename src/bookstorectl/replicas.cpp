@@ -1,9 +1,9 @@
-#include "ctl/replicas.hpp"
+#include "bookstorectl/replicas.hpp"
 
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "ctl/shop_api.hpp"
-#include <bookstore/findings/findings.hpp>
+#include "bookstorectl/shop_api.hpp"
+#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {

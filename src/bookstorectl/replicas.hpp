@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,4 +1,4 @@
-#include <bookstore/ctl/run.hpp>
+#include <bookstore/bookstorectl/run.hpp>
 
 #include <algorithm>
 #include <csignal>
@@ -8,12 +8,12 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/output.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/output.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "ctl/command.hpp"
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 

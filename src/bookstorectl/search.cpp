@@ -6,9 +6,9 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,4 +1,4 @@
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -6,8 +6,8 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/money.hpp>
 
 namespace bookstore::ctl {
 namespace {

@@ -11,12 +11,12 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/json/parse.hpp>
 
-#include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/journal.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

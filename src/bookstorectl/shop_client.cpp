@@ -1,12 +1,12 @@
-#include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
 
 #include <optional>
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/stream.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/stream.hpp>
 
-#include "ctl/shop_api.hpp"
-#include "net/resolver.hpp"
+#include "bookstorectl/shop_api.hpp"
+#include "platform/net/resolver.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,10 +1,10 @@
-#include "server/certificates.hpp"
+#include "bookstored/certificates.hpp"
 
 #include <algorithm>
 #include <stdexcept>
 #include <string>
 
-#include <bookstore/server/process.hpp>
+#include <bookstore/bookstored/process.hpp>
 
 namespace bookstore::server {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/net/watched_tls.hpp>
+#include <bookstore/platform/net/watched_tls.hpp>
 
 namespace bookstore::server {
 

@@ -1,12 +1,12 @@
-#include "server/currency_watch.hpp"
+#include "bookstored/currency_watch.hpp"
 
 #include <fstream>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::server {

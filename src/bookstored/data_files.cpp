@@ -3,14 +3,14 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/replication/replica.hpp>
-#include <bookstore/server/node.hpp>
-#include <bookstore/server/process.hpp>
+#include <bookstore/bookstored/node.hpp>
+#include <bookstore/bookstored/process.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
+#include "bookstored/currency_watch.hpp"
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"
-#include "server/currency_watch.hpp"
 
 namespace bookstore::server {
 

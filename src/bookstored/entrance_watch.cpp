@@ -1,4 +1,4 @@
-#include "server/watches.hpp"
+#include "bookstored/watches.hpp"
 
 #include <condition_variable>
 #include <fstream>
@@ -9,7 +9,7 @@
 #include <curl/curl.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::server {
 namespace {

@@ -1,8 +1,8 @@
-#include "server/watches.hpp"
+#include "bookstored/watches.hpp"
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "roles/frontend/watcher.hpp"
+#include "roles/frontend/status/watcher.hpp"
 
 namespace bookstore::server {
 namespace {

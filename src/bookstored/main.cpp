@@ -12,10 +12,10 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/output.hpp>
+#include <bookstore/bookstored/process.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/server/process.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/output.hpp>
 
 namespace {
 

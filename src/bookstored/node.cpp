@@ -1,16 +1,16 @@
-#include <bookstore/server/node.hpp>
+#include <bookstore/bookstored/node.hpp>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/rpc/detour.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
-#include <bookstore/replication/protocol.hpp>
-#include <bookstore/replication/replica.hpp>
-#include <bookstore/rpc/detour.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
+#include "bookstored/process_metrics.hpp"
+#include "bookstored/watches.hpp"
 #include "roles/group/clock_exchange.hpp"
 #include "roles/group/debug_log.hpp"
 #include "roles/group/group_member.hpp"
-#include "server/process_metrics.hpp"
-#include "server/watches.hpp"
 
 namespace bookstore::server {
 

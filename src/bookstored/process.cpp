@@ -1,4 +1,4 @@
-#include <bookstore/server/process.hpp>
+#include <bookstore/bookstored/process.hpp>
 
 #include <algorithm>
 #include <csignal>
@@ -19,32 +19,32 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/client.hpp>
-#include <bookstore/http/client_address.hpp>
-#include <bookstore/http/other_sites.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/tls.hpp>
-#include <bookstore/outside/network.hpp>
+#include <bookstore/bookstored/node.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/client.hpp>
+#include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/platform/http/other_sites.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/tls.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
-#include <bookstore/server/node.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/services/outside/network.hpp>
 
-#include "server/certificates.hpp"
-#include "server/currency_watch.hpp"
-#include "server/process_metrics.hpp"
-#include "server/reload_socket.hpp"
-#include "server/systemd.hpp"
-#include "server/watches.hpp"
+#include "bookstored/certificates.hpp"
+#include "bookstored/currency_watch.hpp"
+#include "bookstored/process_metrics.hpp"
+#include "bookstored/reload_socket.hpp"
+#include "bookstored/systemd.hpp"
+#include "bookstored/watches.hpp"
 
 namespace bookstore::server {
 namespace {

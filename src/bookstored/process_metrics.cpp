@@ -1,4 +1,4 @@
-#include "server/process_metrics.hpp"
+#include "bookstored/process_metrics.hpp"
 
 #include <ctime>
 #include <fstream>
@@ -13,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
-#include "replication/disk_monitor.hpp"
+#include "raft/replication/disk_monitor.hpp"
 
 namespace bookstore::server {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <bookstore/roles/group/node.hpp>
 
-#include "server/certificates.hpp"
+#include "bookstored/certificates.hpp"
 
 namespace bookstore::server {
 

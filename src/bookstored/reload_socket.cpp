@@ -1,4 +1,4 @@
-#include "server/reload_socket.hpp"
+#include "bookstored/reload_socket.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/server/process.hpp>
+#include <bookstore/bookstored/process.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::server {
 namespace {

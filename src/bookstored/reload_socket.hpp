@@ -12,7 +12,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 namespace bookstore::server {
 

@@ -1,4 +1,4 @@
-#include "server/systemd.hpp"
+#include "bookstored/systemd.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::server {
 

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The checks that a process makes beside its role. They report facts; src/findings judges them.
+/// The checks that a process makes beside its role. They report facts; src/services/findings judges them.
 #include <filesystem>
 #include <thread>
 

@@ -6,9 +6,9 @@
 
 #include <boost/url/parse.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
 #include <bookstore/cluster/secret_file.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/shop/pricing.hpp>
 
 #include "cluster/config_text.hpp"

@@ -7,9 +7,9 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
 #include <bookstore/cluster/secret_file.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "cluster/checkout_keys.hpp"
 #include "cluster/config_keys.hpp"

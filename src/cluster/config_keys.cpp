@@ -10,8 +10,8 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "cluster/checkout_keys.hpp"
 

@@ -8,7 +8,7 @@
 
 #include <unicode/uchar.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::cluster {
 namespace {

@@ -4,9 +4,9 @@
 #include <array>
 #include <deque>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::cluster {
 

@@ -4,8 +4,8 @@
 #include <deque>
 #include <utility>
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::cluster {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 namespace bookstore::cluster {
 

@@ -1,7 +1,7 @@
 #include <bookstore/cluster/retry.hpp>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::cluster {
 

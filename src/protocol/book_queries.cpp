@@ -7,8 +7,8 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/json.hpp>
 
 #include <bookstore/protocol/page_position.hpp>

@@ -10,10 +10,10 @@
 
 #include <boost/intrusive/list.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles {
 namespace {

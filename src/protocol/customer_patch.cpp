@@ -3,8 +3,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::roles {
 

@@ -6,8 +6,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles {
 namespace {

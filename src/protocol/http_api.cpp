@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/protocol/tills.hpp>
 
 namespace bookstore::roles {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles {

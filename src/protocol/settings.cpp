@@ -1,6 +1,6 @@
 #include <bookstore/protocol/settings.hpp>
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 namespace bookstore::roles {
 

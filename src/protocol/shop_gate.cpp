@@ -1,10 +1,10 @@
 #include <bookstore/protocol/shop_gate.hpp>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
 namespace bookstore::roles {
 namespace {

@@ -10,10 +10,10 @@
 #include <unicode/uchar.h>
 #include <unicode/utf8.h>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/images.hpp>
 
 namespace bookstore::shop {

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 #include "shop/money/places.hpp"
 

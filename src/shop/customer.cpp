@@ -5,7 +5,7 @@
 
 #include <unicode/idna.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {

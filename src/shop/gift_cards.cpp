@@ -1,6 +1,6 @@
 #include <bookstore/shop/gift_cards.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::shop {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 namespace bookstore::shop {
 namespace limits = base::limits;

@@ -3,7 +3,7 @@
 /// The rows that both groups store, and the text form of a purchase's lines, of a remembered change, of a set
 /// of orders and of a hashed key. CatalogState and OrderState document the tables.
 
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/table.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {

@@ -7,9 +7,9 @@
 
 #include <unicode/uloc.h>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/images.hpp>
 

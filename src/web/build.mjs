@@ -1,6 +1,6 @@
 // Builds the web pages. A page is a folder with page.html and main.tsx. The pages of one program go into one folder:
 // hashed scripts, styles and fonts, an HTML file for each page, and the licences of everything in them.
-// The shop has no page.html: the frontend renders it from src/papers/templates/shop.html.
+// The shop has no page.html: the frontend renders it from src/services/papers/templates/shop.html.
 // All addresses are relative, so that a proxy can serve the pages under any path.
 // Usage: node build.mjs [--out=FOLDER]      default: dist
 import {build} from 'esbuild';
@@ -12,7 +12,7 @@ import {fileURLToPath} from 'node:url';
 import {firstVisitPaths, officeParts} from './office_texts.mjs';
 
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
-const languages = '../papers/languages';
+const languages = '../services/papers/languages';
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));

@@ -15,7 +15,8 @@ def web_packages(test):
     folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-web-'))) / 'src' / 'web'
     shutil.copytree(SOURCES, folder, ignore=shutil.ignore_patterns('node_modules', 'dist'))
     (folder.parents[1] / 'docs').symlink_to(SOURCES.parents[1] / 'docs')     # the types come from openapi.json
-    shutil.copytree(SOURCES.parent / 'papers', folder.parent / 'papers')     # a link would change the scripts' hashes
+    # A link would change the scripts' hashes.
+    shutil.copytree(SOURCES.parent / 'services/papers', folder.parent / 'services/papers')
     shutil.copytree(SOURCES.parent / 'shop', folder.parent / 'shop', ignore=shutil.ignore_patterns('*.?pp'))
     npm.install(folder)
     return folder

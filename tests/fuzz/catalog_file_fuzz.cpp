@@ -1,8 +1,8 @@
 // Files of books, in any state: whatever is read as a book may be in the catalogue, and every row has an end.
 #include <algorithm>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 #include "fuzz/target.hpp"
 

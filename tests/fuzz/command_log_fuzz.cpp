@@ -1,6 +1,6 @@
 // The log of a following backup, and the page in one of its records: each is refused, or read completely.
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 
 #include "fuzz/target.hpp"
 

@@ -2,8 +2,8 @@
 // from its rows as it was.
 #include <type_traits>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/shop/book.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>

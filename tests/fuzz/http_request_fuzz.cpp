@@ -4,7 +4,7 @@
 #include <string>
 
 #include "fuzz/target.hpp"
-#include "http/parser.hpp"
+#include "platform/http/parser.hpp"
 
 namespace {
 

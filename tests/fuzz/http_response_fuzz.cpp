@@ -2,7 +2,7 @@
 #include <string>
 
 #include "fuzz/target.hpp"
-#include "http/parser.hpp"
+#include "platform/http/parser.hpp"
 
 void fuzz_one(std::string_view input) {
     using namespace bookstore;

@@ -1,9 +1,9 @@
 // Bodies of requests, and lines of a catalogue file: what is accepted is written back and read again the
 // same.
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/protocol.hpp>
-#include <bookstore/record/json_reader.hpp>
 
 #include "fuzz/target.hpp"
 

@@ -4,8 +4,8 @@
 
 #include <bookstore/shop/order_state.hpp>
 
+#include "bookstorectl/legacy/old_state.hpp"
 #include "fuzz/target.hpp"
-#include "legacy/old_state.hpp"
 #include "support/row_bytes.hpp"
 
 namespace {

@@ -6,14 +6,14 @@
 #include <stdexcept>
 #include <string>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
 #include "fuzz/target.hpp"
-#include "storage/env.hpp"
-#include "storage/log_record.hpp"
-#include "storage/log_segment.hpp"
+#include "raft/storage/env.hpp"
+#include "raft/storage/log_record.hpp"
+#include "raft/storage/log_segment.hpp"
 
 namespace {
 

@@ -1,14 +1,14 @@
 // What replicas send each other inside a frame: what is accepted is exactly what encode() writes.
 #include <algorithm>
 
-#include <bookstore/consensus/message.hpp>
 #include <bookstore/protocol/protocol.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
 
 #include "fuzz/target.hpp"
-#include "replication/bootstrap.hpp"
-#include "replication/snapshot_receiver.hpp"
+#include "raft/replication/bootstrap.hpp"
+#include "raft/replication/snapshot_receiver.hpp"
 
 namespace {
 

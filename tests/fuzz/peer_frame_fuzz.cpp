@@ -4,7 +4,7 @@
 #include <string>
 
 #include "fuzz/target.hpp"
-#include <bookstore/rpc/frame.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 /// Each *_fuzz.cpp has its own; libfuzzer.cpp or replay.cpp calls it.
 void fuzz_one(std::string_view input);

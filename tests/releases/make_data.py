@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lets the programs of a release write the data that tests/system/releases_test.py opens. See README.md.
+"""Lets the programs of a release write the data that tests/system/upgrades/releases_test.py opens. See README.md.
 
 Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py [--replace] RELEASE
 

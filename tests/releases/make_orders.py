@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lets the programs of release 0.3.0 write the folder `orders`, for tests/system/released_orders_test.py.
+"""Lets the programs of release 0.3.0 write the folder `orders`, for tests/system/upgrades/released_orders_test.py.
 
 Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_orders.py
 """

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 #include "sim/raft/disk.hpp"
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <iostream>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 std::string_view bookstore::base::active_mutant;
 

@@ -18,8 +18,8 @@
 
 #include <unistd.h>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::sim {
 

@@ -5,10 +5,10 @@
 #include <stdexcept>
 #include <string>
 
-#include <bookstore/http/client.hpp>
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/http/client.hpp>
+#include <bookstore/platform/http/server.hpp>
 
-#include "http/parser.hpp"
+#include "platform/http/parser.hpp"
 
 namespace bookstore::test {
 

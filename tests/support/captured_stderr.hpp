@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::test {
 

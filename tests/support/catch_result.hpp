@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace Catch {
 

@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-#include <bookstore/net/certificates.hpp>
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/net/certificates.hpp>
+#include <bookstore/platform/net/tls.hpp>
 
 namespace bookstore::test {
 

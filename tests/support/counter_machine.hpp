@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 
 #include "support/virtual_worker.hpp"
 

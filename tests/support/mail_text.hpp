@@ -3,7 +3,7 @@
 /// Reads the body of a mail of the shop.
 #include <string>
 
-#include "outside/encodings.hpp"
+#include "services/outside/encodings.hpp"
 
 namespace bookstore::outside {
 

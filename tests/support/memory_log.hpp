@@ -6,10 +6,10 @@
 #include <stdexcept>
 #include <string>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 namespace bookstore::test {
 

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
 #include "support/memory_state.hpp"
 #include "support/row_bytes.hpp"

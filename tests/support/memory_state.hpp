@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::test {
 

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 #include "support/counter_machine.hpp"
 #include "support/memory_log.hpp"

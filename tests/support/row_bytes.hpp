@@ -8,8 +8,8 @@
 #include <string_view>
 #include <variant>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 
 namespace bookstore::test {
 

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 #include "support/virtual_scheduler.hpp"
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <utility>
 
-#include <bookstore/base/worker.hpp>
+#include <bookstore/platform/base/worker.hpp>
 
 namespace bookstore::test {
 

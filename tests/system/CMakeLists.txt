@@ -19,10 +19,10 @@ if(BOOKSTORE_SANITIZE)
   list(APPEND system_environment SHOP_SANITIZED=1 "TSAN_OPTIONS=halt_on_error=0 exitcode=66" UBSAN_OPTIONS=print_stacktrace=1)
 endif()
 
-file(GLOB system_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
+file(GLOB_RECURSE system_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(file ${system_tests})
   get_filename_component(name ${file} NAME_WE)
-  add_test(NAME system_${name} COMMAND ${Python3_EXECUTABLE} -m unittest -v ${name}
+  add_test(NAME system_${name} COMMAND ${Python3_EXECUTABLE} -m unittest -v ${file}
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 1800
     ENVIRONMENT "${system_environment}")

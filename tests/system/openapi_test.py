@@ -214,12 +214,12 @@ REFUSALS = [
 ]
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
 # 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait, or a report of millions of orders (tests/unit/roles/frontend).
-# The findings need a token only on the public listener (tests/unit/api/staff_test.cpp).
+# The findings need a token only on the public listener (tests/unit/api/staff/staff_test.cpp).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
-           ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/till_test.cpp
-           ('lookUpGiftCard', 409),     # tests/unit/api/gift_cards_test.cpp
-           ('buy', 409), ('buyByGet', 409),     # tests/unit/api/embargo_test.cpp
+           ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/tills/till_test.cpp
+           ('lookUpGiftCard', 409),     # tests/unit/api/gift_cards/gift_cards_test.cpp
+           ('buy', 409), ('buyByGet', 409),     # tests/unit/api/checkout/embargo_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
            ('reportStock', 422), ('reportMargins', 422), ('getStatement', 422)}

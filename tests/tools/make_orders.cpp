@@ -11,13 +11,13 @@
 #include <memory>
 #include <string>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
 
 namespace {
 

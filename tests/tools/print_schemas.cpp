@@ -9,20 +9,20 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include <bookstore/protocol/checkout_protocol.hpp>
-#include <bookstore/protocol/image_protocol.hpp>
-#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
+#include <bookstore/protocol/checkout.hpp>
+#include <bookstore/protocol/images.hpp>
+#include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/joint_payment.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/protocol/staff_json.hpp>
-#include <bookstore/protocol/supply_protocol.hpp>
-#include <bookstore/protocol/value_protocol.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/protocol/stock_value.hpp>
+#include <bookstore/protocol/supply.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/checkout/checkout_json.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
 #include "support/memory_log.hpp"
 #include "support/memory_snapshots.hpp"

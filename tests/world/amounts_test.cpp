@@ -1,7 +1,7 @@
 /// \file
 /// Random stories with gift cards, codes, schools and part payments. After each event, the customers read
 /// their pages, papers and mails. WORLD_SEED and WORLD_STORIES choose the stories. Odd seeds have tax on top.
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/api/counter.hpp"
 #include "world/correspondence.hpp"

@@ -5,10 +5,10 @@
 #include <cmath>
 #include <map>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
-#include "ctl/admin/audit_journal.hpp"
+#include "bookstorectl/admin/audit_journal.hpp"
 #include "unit/api/counter.hpp"
 #include "world/story.hpp"
 

@@ -3,7 +3,7 @@
 /// have put on them and spent. WORLD_SEED and WORLD_STORIES choose the stories.
 #include <map>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/api/counter.hpp"
 #include "world/story.hpp"

@@ -2,9 +2,9 @@
 
 #include <cmath>
 
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
-#include "ctl/admin/audit_journal.hpp"
+#include "bookstorectl/admin/audit_journal.hpp"
 
 namespace bookstore::api::world {
 namespace {

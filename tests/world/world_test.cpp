@@ -3,7 +3,7 @@
 /// number. Odd seeds have tax on top.
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "world/story.hpp"
 

@@ -7,10 +7,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/retry.hpp>
-#include <bookstore/http/client.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/client.hpp>
 
 namespace bookstore::ctl {
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::cluster {
 

@@ -13,13 +13,13 @@
 
 #include <boost/program_options/option.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/time.hpp>
 #include <bookstore/cluster/checkout_settings.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/tls.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace boost::program_options {

@@ -8,11 +8,11 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/retry.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::cluster {
 

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::cluster {
 

@@ -3,10 +3,10 @@
 /// How a call to one of several servers is repeated: deadline, back-off, budget, and what may be repeated.
 #include <algorithm>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::cluster {
 

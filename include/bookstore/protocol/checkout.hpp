@@ -5,7 +5,7 @@
 
 #include <numeric>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/ledger.hpp>
 

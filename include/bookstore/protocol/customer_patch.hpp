@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// The body of PATCH /v1/orders/{number}/customer.
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/customer.hpp>
 
 namespace bookstore::roles {

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/replication/roster.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
+#include <bookstore/raft/replication/roster.hpp>
 
 namespace bookstore::replication {
 struct Layout;

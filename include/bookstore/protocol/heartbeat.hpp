@@ -7,11 +7,11 @@
 
 #include <boost/json/value_to.hpp>
 
-#include <bookstore/base/error.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/http/client.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/http/client.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::roles {
 

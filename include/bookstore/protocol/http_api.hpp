@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/router.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/protocol/route.hpp>
 #include <bookstore/shop/commands.hpp>

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles::json {

@@ -2,16 +2,16 @@
 
 /// \file
 /// The calls between roles: one table gives each method its number, its callee and its types. Replicas of one
-/// group have methods of their own (bookstore/replication/protocol.hpp), and so has the directory.
+/// group have methods of their own (bookstore/raft/replication/protocol.hpp), and so has the directory.
 
 #include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/protocol/image_protocol.hpp>
-#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/images.hpp>
+#include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/protocol/supply_protocol.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
-#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/protocol/stock_value.hpp>
+#include <bookstore/protocol/supply.hpp>
+#include <bookstore/protocol/tills.hpp>
 
 namespace bookstore::roles {
 

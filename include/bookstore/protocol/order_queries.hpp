@@ -6,7 +6,7 @@
 /// A call reads a bounded number of rows, and ends early when half of its time is over. Its answer says where
 /// the next call continues, which may go to another replica.
 
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 
 #include <bookstore/protocol/sales_figures.hpp>
 

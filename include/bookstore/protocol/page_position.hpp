@@ -11,7 +11,7 @@
 
 #include <boost/algorithm/hex.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/protocol.hpp>
 
 namespace bookstore::roles {

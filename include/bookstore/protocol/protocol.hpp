@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/protocol/cache.hpp>
-#include <bookstore/record/codec.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/shop/order.hpp>
 

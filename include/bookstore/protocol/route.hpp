@@ -19,10 +19,10 @@
 /// It returns a Reply, or as a coroutine Handling. A handler whose second argument is an http::Responder
 /// answers through that, and checks the feature level itself.
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/change_terms.hpp>
 
 namespace bookstore::roles {

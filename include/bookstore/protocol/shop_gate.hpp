@@ -3,10 +3,10 @@
 /// The shop that a process belongs to. docs/design/membership.md has the rules.
 #include <array>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::roles {
 

@@ -2,7 +2,7 @@
 /// \file
 /// The links that sign the staff in. Frontends make them, and so does `bookstorectl restore`.
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 namespace bookstore::roles {
 

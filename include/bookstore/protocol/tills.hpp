@@ -3,7 +3,7 @@
 /// \file
 /// The messages and documents about tills and gift cards. They need level 14 (docs/use/till.md).
 
-#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/protocol/stock_value.hpp>
 #include <bookstore/shop/journal.hpp>
 
 namespace bookstore::roles {

@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 namespace bookstore::shop {
 

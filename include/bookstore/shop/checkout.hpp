@@ -6,7 +6,7 @@
 
 #include <span>
 
-#include <bookstore/record/boxed.hpp>
+#include <bookstore/platform/record/boxed.hpp>
 #include <bookstore/shop/gift_cards.hpp>
 
 namespace bookstore::shop {

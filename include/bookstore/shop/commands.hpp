@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/time.hpp>
 #include <bookstore/shop/checkout_commands.hpp>
 #include <bookstore/shop/counter.hpp>
 #include <bookstore/shop/customer.hpp>

@@ -7,7 +7,7 @@
 
 #include <absl/container/btree_set.h>
 
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/table.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 namespace bookstore::shop {

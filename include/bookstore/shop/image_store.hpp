@@ -3,7 +3,7 @@
 /// \file
 /// The order group's tables `images`, which is in memory, and `image_files`, which is only on the disk.
 
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/table.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {

@@ -4,7 +4,7 @@
 /// Uploaded images, which are named by their SHA-256, and the order group's commands for them
 /// (docs/design/books.md).
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::shop {

@@ -3,7 +3,7 @@
 /// \file
 /// The journal: one numbered entry for each decision of the catalog (docs/design/purchase.md).
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 #include <bookstore/shop/checkout.hpp>
 #include <bookstore/shop/imports.hpp>
 #include <bookstore/shop/settings.hpp>

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::shop {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/record/machine.hpp>
+#include <bookstore/platform/record/machine.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {

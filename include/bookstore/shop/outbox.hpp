@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/table.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {

@@ -3,7 +3,7 @@
 /// \file
 /// Shipping and tax. Prices include the tax, unless Tariff::on_top adds it.
 
-#include <bookstore/record/boxed.hpp>
+#include <bookstore/platform/record/boxed.hpp>
 #include <bookstore/shop/order.hpp>
 
 namespace bookstore::shop {

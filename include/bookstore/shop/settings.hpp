@@ -4,7 +4,7 @@
 /// The settings, the staff and the pages that the owner keeps in the back office
 /// (docs/design/checkout.md).
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/checkout.hpp>
 
 namespace bookstore::shop {

@@ -6,10 +6,10 @@
 
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "ctl/admin/audit_check.hpp"
-#include "ctl/admin/audit_payments.hpp"
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/admin/audit_check.hpp"
+#include "bookstorectl/admin/audit_payments.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

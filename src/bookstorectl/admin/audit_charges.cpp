@@ -5,7 +5,7 @@
 
 #include <bookstore/shop/ledger.hpp>
 
-#include "ctl/admin/audit_states.hpp"
+#include "bookstorectl/admin/audit_states.hpp"
 
 namespace bookstore::ctl {
 namespace {

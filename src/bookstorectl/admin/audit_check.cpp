@@ -1,4 +1,4 @@
-#include "ctl/admin/audit_check.hpp"
+#include "bookstorectl/admin/audit_check.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/admin/audit_journal.hpp"
+#include "bookstorectl/admin/audit_journal.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,4 +1,4 @@
-#include "ctl/admin/audit_journal.hpp"
+#include "bookstorectl/admin/audit_journal.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/admin/audit_states.hpp"
+#include "bookstorectl/admin/audit_states.hpp"
 
 namespace bookstore::ctl {
 

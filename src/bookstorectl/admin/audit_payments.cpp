@@ -1,15 +1,15 @@
-#include "ctl/admin/audit_payments.hpp"
+#include "bookstorectl/admin/audit_payments.hpp"
 
 #include <algorithm>
 
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/cluster/secret_file.hpp>
-#include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/services/outside/stripe_client.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 

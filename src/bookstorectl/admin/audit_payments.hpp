@@ -6,10 +6,10 @@
 #include <map>
 #include <set>
 
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 #include <bookstore/shop/journal.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,10 +1,10 @@
-#include "ctl/admin/audit_states.hpp"
+#include "bookstorectl/admin/audit_states.hpp"
 
 #include <algorithm>
 #include <numeric>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 namespace bookstore::ctl {

@@ -1,4 +1,4 @@
-#include "ctl/admin/backup.hpp"
+#include "bookstorectl/admin/backup.hpp"
 
 #include <array>
 #include <cerrno>
@@ -18,11 +18,11 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include <bookstore/base/output.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/platform/base/output.hpp>
+#include <bookstore/platform/base/worker.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::ctl {
 namespace {

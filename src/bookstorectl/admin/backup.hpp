@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "ctl/replicas.hpp"
+#include "bookstorectl/replicas.hpp"
 
 namespace bookstore::ctl {
 

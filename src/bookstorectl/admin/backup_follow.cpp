@@ -8,19 +8,19 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/json/object.hpp>
 
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 #include <bookstore/cluster/description.hpp>
 #include <bookstore/cluster/secret_file.hpp>
-#include <bookstore/findings/alarm.hpp>
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/following.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/hosts/entrance_check.hpp"
-#include "ctl/hosts/plan.hpp"
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
-#include "net/connect.hpp"
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/plan.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
+#include "platform/net/connect.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -14,13 +14,13 @@
 #include <fnmatch.h>
 #include <unistd.h>
 
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/replicas.hpp"
-#include <bookstore/findings/findings.hpp>
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/replicas.hpp"
+#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {

@@ -2,10 +2,10 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 
-#include "ctl/hosts/entrance_check.hpp"
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
-#include <bookstore/findings/findings.hpp>
+#include "bookstorectl/hosts/entrance_check.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
+#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {

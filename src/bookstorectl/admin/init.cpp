@@ -1,4 +1,4 @@
-#include "ctl/admin/init.hpp"
+#include "bookstorectl/admin/init.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,12 +12,12 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "ctl/hosts/entrance.hpp"
-#include "ctl/hosts/host_plans.hpp"
-#include "ctl/hosts/safe_config.hpp"
+#include "bookstorectl/hosts/entrance.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,5 +1,5 @@
 // Stores a backup in the off-site repository, and fetches one.
-#include "ctl/admin/offsite.hpp"
+#include "bookstorectl/admin/offsite.hpp"
 
 #include <csignal>
 
@@ -9,13 +9,13 @@
 #include <boost/json/parse.hpp>
 #include <unistd.h>
 
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/offsite_restic.hpp"
+#include "bookstorectl/admin/offsite_snapshots.hpp"
+#include "bookstorectl/hosts/host_files.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/offsite_restic.hpp"
-#include "ctl/admin/offsite_snapshots.hpp"
-#include "ctl/hosts/host_files.hpp"
 
 namespace bookstore::ctl {
 namespace {

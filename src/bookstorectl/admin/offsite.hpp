@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,4 +1,4 @@
-#include "ctl/admin/offsite_restic.hpp"
+#include "bookstorectl/admin/offsite_restic.hpp"
 
 #include <charconv>
 #include <csignal>
@@ -13,9 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/hosts/setup_files.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/hosts/setup_files.hpp"
 
 namespace bookstore::ctl {
 namespace {

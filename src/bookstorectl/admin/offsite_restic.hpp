@@ -8,9 +8,9 @@
 
 #include <sys/types.h>
 
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -5,15 +5,15 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/admin/offsite_restic.hpp"
+#include "bookstorectl/hosts/plan.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/admin/offsite_restic.hpp"
-#include "ctl/hosts/plan.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,13 +1,13 @@
-#include "ctl/admin/offsite_snapshots.hpp"
+#include "bookstorectl/admin/offsite_snapshots.hpp"
 
 #include <algorithm>
 #include <set>
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "ctl/admin/backup.hpp"
+#include "bookstorectl/admin/backup.hpp"
 
 namespace bookstore::ctl {
 namespace {

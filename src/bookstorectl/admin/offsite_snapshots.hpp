@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
 
 namespace bookstore::ctl {
 

@@ -3,11 +3,11 @@
 #include <iostream>
 #include <map>
 
+#include <bookstore/bookstorectl/offline/recover.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/offline/recover.hpp>
 #include <bookstore/protocol/directory.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 namespace {

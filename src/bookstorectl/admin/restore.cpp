@@ -10,25 +10,25 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/replacement.hpp>
+#include <bookstore/bookstorectl/offline/restore.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/description.hpp>
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/following.hpp>
-#include <bookstore/offline/replacement.hpp>
-#include <bookstore/offline/restore.hpp>
-#include <bookstore/outside/network.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/staff_links.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/services/outside/network.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/hosts/plan.hpp"
-#include "ctl/hosts/safe_config.hpp"
-#include "ctl/replicas.hpp"
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/hosts/plan.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
+#include "bookstorectl/replicas.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -3,10 +3,10 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include <bookstore/legacy/upgrade.hpp>
+#include <bookstore/bookstorectl/legacy/upgrade.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -5,12 +5,12 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "ctl/admin/offsite.hpp"
-#include "ctl/replicas.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/replicas.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,10 +1,10 @@
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 namespace bookstore::ctl {
 namespace {

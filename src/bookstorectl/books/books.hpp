@@ -11,10 +11,10 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/supply.hpp>
 #include <bookstore/shop/outcomes.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 

@@ -4,14 +4,14 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/output.hpp>
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/platform/base/output.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/export_ledger.hpp"
-#include "ctl/shop/orders.hpp"
-#include "import/book_csv.hpp"
-#include "import/later_fields.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/orders/export_ledger.hpp"
+#include "bookstorectl/orders/orders.hpp"
+#include "shop/files/book_csv.hpp"
+#include "shop/files/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -6,11 +6,11 @@
 #include <boost/algorithm/string/trim.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
-#include "import/later_fields.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/orders/orders.hpp"
+#include "shop/files/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {

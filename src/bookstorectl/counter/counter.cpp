@@ -2,11 +2,11 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/protocol/tills.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

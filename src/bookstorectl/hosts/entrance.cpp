@@ -1,4 +1,4 @@
-#include "ctl/hosts/entrance.hpp"
+#include "bookstorectl/hosts/entrance.hpp"
 
 #include <algorithm>
 #include <set>
@@ -11,7 +11,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/crc.hpp>
 
-#include "ctl/options.hpp"
+#include "bookstorectl/options.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::ctl {
 

@@ -1,4 +1,4 @@
-#include "ctl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
 
 #include <algorithm>
 #include <ifaddrs.h>
@@ -6,9 +6,9 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/asio/this_coro.hpp>
 
-#include "ctl/admin/init.hpp"
-#include "net/connect.hpp"
-#include "net/resolver.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "platform/net/connect.hpp"
+#include "platform/net/resolver.hpp"
 
 namespace bookstore::ctl {
 namespace {

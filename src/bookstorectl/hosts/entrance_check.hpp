@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/findings/alarm.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
-#include "ctl/command.hpp"
-#include "ctl/hosts/entrance.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/hosts/entrance.hpp"
 
 namespace bookstore::ctl {
 

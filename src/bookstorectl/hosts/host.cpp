@@ -17,20 +17,20 @@
 #include <boost/json/object.hpp>
 #include <sys/file.h>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/hosts/entrance_check.hpp"
-#include "ctl/hosts/host_files.hpp"
-#include "ctl/hosts/host_move.hpp"
-#include "ctl/hosts/safe_config.hpp"
-#include "ctl/hosts/setup_files.hpp"
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/host_files.hpp"
+#include "bookstorectl/hosts/host_move.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
+#include "bookstorectl/hosts/setup_files.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

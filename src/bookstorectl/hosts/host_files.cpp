@@ -1,11 +1,11 @@
-#include "ctl/hosts/host_files.hpp"
+#include "bookstorectl/hosts/host_files.hpp"
 
 #include <set>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 
-#include "ctl/admin/offsite.hpp"
+#include "bookstorectl/admin/offsite.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -3,7 +3,7 @@
 /// The secrets and certificates that `bookstorectl host` puts into top_folder. All throw std::runtime_error.
 #include <set>
 
-#include "ctl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
 
 namespace bookstore::ctl {
 

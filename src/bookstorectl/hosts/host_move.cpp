@@ -1,12 +1,12 @@
 /// \file
 /// The move of a shop of one host. Its steps are other `host` commands, and the configuration shows which of
 /// them are done.
-#include "ctl/hosts/host_move.hpp"
+#include "bookstorectl/hosts/host_move.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/asio/ip/host_name.hpp>
 
-#include "ctl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -3,7 +3,7 @@
 /// `host replace` of a shop's only host.
 #include <optional>
 
-#include "ctl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,12 +1,12 @@
-#include "ctl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
 
 #include <algorithm>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/protocol/directory.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "ctl/admin/offsite.hpp"
+#include "bookstorectl/admin/offsite.hpp"
 
 namespace bookstore::ctl {
 namespace {

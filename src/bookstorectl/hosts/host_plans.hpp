@@ -2,9 +2,9 @@
 /// \file
 /// The plans of `bookstorectl host`. Their steps take the files from top_folder: bookstored.conf, and a
 /// folder for each host. Pure.
-#include "ctl/admin/init.hpp"
-#include "ctl/hosts/entrance.hpp"
-#include "ctl/hosts/plan.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/hosts/entrance.hpp"
+#include "bookstorectl/hosts/plan.hpp"
 
 namespace bookstore::ctl {
 

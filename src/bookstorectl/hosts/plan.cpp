@@ -1,4 +1,4 @@
-#include "ctl/hosts/plan.hpp"
+#include "bookstorectl/hosts/plan.hpp"
 
 #include <cctype>
 #include <csignal>
@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ctl/admin/init.hpp"
-#include "ctl/hosts/entrance_check.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
 
 namespace bookstore::ctl {
 namespace {

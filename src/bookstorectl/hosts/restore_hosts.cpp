@@ -2,20 +2,20 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 #include <bookstore/cluster/description.hpp>
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/following.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/hosts/entrance.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/hosts/entrance.hpp"
-#include "ctl/hosts/host_plans.hpp"
-#include "ctl/hosts/safe_config.hpp"
-#include "net/connect.hpp"
+#include "platform/net/connect.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,10 +1,10 @@
-#include "ctl/hosts/safe_config.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
 
 #include <algorithm>
 
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 
-#include "ctl/hosts/setup_files.hpp"
+#include "bookstorectl/hosts/setup_files.hpp"
 
 namespace bookstore::ctl {
 

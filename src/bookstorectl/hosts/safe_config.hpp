@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

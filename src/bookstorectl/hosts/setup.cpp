@@ -7,14 +7,14 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
+#include "bookstorectl/admin/offsite.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/setup_files.hpp"
+#include "bookstorectl/staff/staff.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/offsite.hpp"
-#include "ctl/hosts/entrance_check.hpp"
-#include "ctl/hosts/host_plans.hpp"
-#include "ctl/hosts/setup_files.hpp"
-#include "ctl/shop/staff.hpp"
 
 namespace bookstore::ctl {
 namespace {

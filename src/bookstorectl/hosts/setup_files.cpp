@@ -1,12 +1,12 @@
-#include "ctl/hosts/setup_files.hpp"
+#include "bookstorectl/hosts/setup_files.hpp"
 
 #include <cstdlib>
 
+#include "bookstorectl/admin/init.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
 #include "cluster/config_text.hpp"
-#include "ctl/admin/init.hpp"
-#include "ctl/command.hpp"
-#include "ctl/hosts/entrance_check.hpp"
-#include "ctl/hosts/safe_config.hpp"
 
 namespace bookstore::ctl {
 namespace {

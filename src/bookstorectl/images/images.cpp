@@ -1,9 +1,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include <bookstore/protocol/image_protocol.hpp>
+#include <bookstore/protocol/images.hpp>
 
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 namespace {

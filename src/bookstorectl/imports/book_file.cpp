@@ -1,4 +1,4 @@
-#include "ctl/shop/book_file.hpp"
+#include "bookstorectl/imports/book_file.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -15,10 +15,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 

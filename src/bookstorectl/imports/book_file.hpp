@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -2,8 +2,8 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "ctl/shop/book_file.hpp"
-#include "ctl/shop/importer.hpp"
+#include "bookstorectl/imports/book_file.hpp"
+#include "bookstorectl/imports/importer.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -3,10 +3,10 @@
 #include <set>
 #include <utility>
 
-#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/imports.hpp>
 
-#include "ctl/shop/book_file.hpp"
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/imports/book_file.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,4 +1,4 @@
-#include "ctl/shop/import_report.hpp"
+#include "bookstorectl/imports/import_report.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -9,7 +9,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -12,10 +12,10 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 #include <bookstore/shop/outcomes.hpp>
 
-#include "ctl/output.hpp"
+#include "bookstorectl/output.hpp"
 
 namespace bookstore::ctl {
 

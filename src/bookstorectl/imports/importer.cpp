@@ -1,4 +1,4 @@
-#include "ctl/shop/importer.hpp"
+#include "bookstorectl/imports/importer.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -6,10 +6,10 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/supply.hpp>
 
-#include "ctl/shop/book_file.hpp"
-#include "import/later_fields.hpp"
+#include "bookstorectl/imports/book_file.hpp"
+#include "shop/files/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {

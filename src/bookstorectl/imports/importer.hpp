@@ -7,10 +7,10 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/imports.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/import_report.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/imports/import_report.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,4 +1,4 @@
-#include <bookstore/lab/commands.hpp>
+#include <bookstore/bookstorectl/lab/commands.hpp>
 
 namespace bookstore::ctl {
 

@@ -10,11 +10,11 @@
 #include <stdexcept>
 #include <system_error>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "legacy/old_shop.hpp"
+#include "bookstorectl/legacy/old_shop.hpp"
 
 namespace bookstore::legacy {
 namespace {

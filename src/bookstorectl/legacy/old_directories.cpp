@@ -17,9 +17,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "legacy/old_shop.hpp"
-#include "storage/log_recovery.hpp"
-#include "storage/state_schema.hpp"
+#include "bookstorectl/legacy/old_shop.hpp"
+#include "raft/storage/log_recovery.hpp"
+#include "raft/storage/state_schema.hpp"
 
 namespace bookstore::legacy {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/legacy/upgrade.hpp>
+#include <bookstore/bookstorectl/legacy/upgrade.hpp>
 
-#include "legacy/old_state.hpp"
+#include "bookstorectl/legacy/old_state.hpp"
 
 namespace bookstore::legacy {
 

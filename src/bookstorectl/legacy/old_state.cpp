@@ -1,4 +1,4 @@
-#include "legacy/old_state.hpp"
+#include "bookstorectl/legacy/old_state.hpp"
 
 #include <algorithm>
 #include <array>

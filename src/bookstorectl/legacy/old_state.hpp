@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 #include <bookstore/shop/order.hpp>
 
 namespace bookstore::legacy {

@@ -1,4 +1,4 @@
-#include <bookstore/legacy/upgrade.hpp>
+#include <bookstore/bookstorectl/legacy/upgrade.hpp>
 
 #include <algorithm>
 #include <deque>
@@ -7,16 +7,16 @@
 #include <unordered_set>
 #include <utility>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/raft/storage/file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/file.hpp>
 
-#include "legacy/old_shop.hpp"
+#include "bookstorectl/legacy/old_shop.hpp"
+#include "raft/storage/state_schema.hpp"
 #include "shop/rows.hpp"
-#include "storage/state_schema.hpp"
 
 namespace bookstore::legacy {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
 
 #include <array>
 #include <cstdio>
@@ -8,16 +8,16 @@
 
 #include <fcntl.h>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/raft/storage/file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/file.hpp>
 
-#include "offline/backup_contents.hpp"
-#include "offline/group_folder.hpp"
-#include "storage/state_schema.hpp"
+#include "bookstorectl/offline/backup_contents.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
+#include "raft/storage/state_schema.hpp"
 
 namespace bookstore::offline {
 namespace {

@@ -6,13 +6,13 @@
 #include <functional>
 #include <string>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 
-#include "storage/sqlite.hpp"
+#include "raft/storage/sqlite.hpp"
 
 namespace bookstore::offline {
 

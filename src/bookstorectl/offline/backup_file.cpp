@@ -1,4 +1,4 @@
-#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,8 +11,8 @@
 
 #include <unistd.h>
 
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::offline {
 namespace {

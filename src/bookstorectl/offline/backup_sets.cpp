@@ -1,6 +1,6 @@
 /// \file
 /// The sets of a following backup: their names, their rotation, and their replay.
-#include <bookstore/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 
 #include <algorithm>
 #include <fstream>
@@ -8,13 +8,13 @@
 
 #include <fnmatch.h>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include <bookstore/shop/customers.hpp>
 
-#include "offline/backup_contents.hpp"
+#include "bookstorectl/offline/backup_contents.hpp"
 
 namespace bookstore::offline {
 namespace {

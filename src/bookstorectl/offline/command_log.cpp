@@ -2,9 +2,9 @@
 /// A log is a signature and records. A record is the length of its body (4 bytes), the body's hash (8), the
 /// hash of these 12 bytes (8), and the body: a time (8) and a replication::LogPage. Each record is synced
 /// before the next is written, so only the last one can be torn.
-#include <bookstore/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::offline {

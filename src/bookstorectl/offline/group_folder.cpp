@@ -1,4 +1,4 @@
-#include "offline/group_folder.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 
 #include <unistd.h>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 

@@ -9,10 +9,10 @@
 
 #include <sys/stat.h>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/offline/verify.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::offline {
 

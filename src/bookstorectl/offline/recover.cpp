@@ -1,4 +1,4 @@
-#include <bookstore/offline/recover.hpp>
+#include <bookstore/bookstorectl/offline/recover.hpp>
 
 #include <algorithm>
 #include <optional>
@@ -6,15 +6,15 @@
 #include <tuple>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
-#include "offline/group_folder.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
 
 namespace bookstore::offline {
 namespace {

@@ -1,9 +1,9 @@
-#include <bookstore/offline/replacement.hpp>
+#include <bookstore/bookstorectl/offline/replacement.hpp>
 
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "offline/group_folder.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
 
 namespace bookstore::offline {
 namespace {

@@ -1,19 +1,19 @@
-#include <bookstore/offline/restore.hpp>
+#include <bookstore/bookstorectl/offline/restore.hpp>
 
 #include <stdexcept>
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
 
-#include "offline/backup_contents.hpp"
-#include "offline/group_folder.hpp"
+#include "bookstorectl/offline/backup_contents.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
 
 namespace bookstore::offline {
 namespace {

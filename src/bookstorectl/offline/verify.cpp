@@ -1,4 +1,4 @@
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -6,12 +6,12 @@
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
-#include "offline/group_folder.hpp"
+#include "bookstorectl/offline/group_folder.hpp"
 
 namespace bookstore::offline {
 namespace {

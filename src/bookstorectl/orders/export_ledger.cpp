@@ -1,12 +1,12 @@
-#include "ctl/shop/export_ledger.hpp"
+#include "bookstorectl/orders/export_ledger.hpp"
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/output.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/output.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "import/book_csv.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <bookstore/protocol/order_queries.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -12,10 +12,10 @@
 #include <sys/poll.h>
 #include <unistd.h>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

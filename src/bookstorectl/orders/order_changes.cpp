@@ -8,13 +8,13 @@
 #include <boost/algorithm/string/split.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/money.hpp>
 #include <bookstore/protocol/joint_payment.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

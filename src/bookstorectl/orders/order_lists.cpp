@@ -3,10 +3,10 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

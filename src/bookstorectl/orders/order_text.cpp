@@ -7,10 +7,10 @@
 #include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

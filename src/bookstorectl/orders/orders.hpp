@@ -1,10 +1,10 @@
 #pragma once
 /// \file
 /// Shared by the commands for orders, payments and sales. Text from the shop is made safe for a terminal.
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

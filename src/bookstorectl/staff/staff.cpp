@@ -1,4 +1,4 @@
-#include "ctl/shop/staff.hpp"
+#include "bookstorectl/staff/staff.hpp"
 
 namespace bookstore::ctl {
 namespace {

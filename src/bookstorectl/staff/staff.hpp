@@ -3,7 +3,7 @@
 /// The part of `staff` that `setup` uses, too.
 #include <bookstore/protocol/staff_json.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,9 +1,9 @@
 // The books to reorder, and orders to suppliers.
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "import/book_csv.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace {

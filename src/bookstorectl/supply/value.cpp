@@ -3,10 +3,10 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/erase.hpp>
 
-#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/protocol/stock_value.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/orders/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -2,13 +2,13 @@
 
 #include <random>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/protocol/tills.hpp>
 
-#include "ctl/shop/book_file.hpp"
-#include "ctl/shop/books.hpp"
-#include "ctl/shop/orders.hpp"
-#include "import/rows/text_records.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/imports/book_file.hpp"
+#include "bookstorectl/orders/orders.hpp"
+#include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
 
 #include <algorithm>
 #include <map>
@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "verify/describe.hpp"
-#include "verify/item_history.hpp"
-#include "verify/search.hpp"
+#include "bookstorectl/verify/describe.hpp"
+#include "bookstorectl/verify/item_history.hpp"
+#include "bookstorectl/verify/search.hpp"
 
 namespace bookstore::verify {
 namespace {

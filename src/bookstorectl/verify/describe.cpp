@@ -1,4 +1,4 @@
-#include "verify/describe.hpp"
+#include "bookstorectl/verify/describe.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,10 +3,10 @@
 /// Operations and counter-examples in words.
 #include <string>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
-#include "verify/item_history.hpp"
-#include "verify/search.hpp"
+#include "bookstorectl/verify/item_history.hpp"
+#include "bookstorectl/verify/search.hpp"
 
 namespace bookstore::verify {
 

@@ -4,10 +4,10 @@
 #include <sstream>
 #include <string_view>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "verify/describe.hpp"
+#include "bookstorectl/verify/describe.hpp"
 
 namespace bookstore::verify {
 namespace {

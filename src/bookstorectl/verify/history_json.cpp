@@ -12,7 +12,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
 namespace bookstore::verify {
 namespace {

@@ -1,11 +1,11 @@
-#include "verify/item_history.hpp"
+#include "bookstorectl/verify/item_history.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <set>
 #include <utility>
 
-#include "verify/describe.hpp"
+#include "bookstorectl/verify/describe.hpp"
 
 namespace bookstore::verify {
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
 namespace bookstore::verify {
 

@@ -14,7 +14,7 @@
 //  - A possible sale is made at once, and nothing before it, when no pending operation can tell the
 //    difference.
 //  - A configuration is abandoned when no pending operations can lead to what the returning one requires.
-#include "verify/search.hpp"
+#include "bookstorectl/verify/search.hpp"
 
 #include <algorithm>
 #include <array>
@@ -23,7 +23,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::verify {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
 
-#include "verify/item_history.hpp"
+#include "bookstorectl/verify/item_history.hpp"
 
 namespace bookstore::verify {
 

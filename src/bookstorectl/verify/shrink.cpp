@@ -3,7 +3,7 @@
 #include <limits>
 #include <utility>
 
-#include "verify/search.hpp"
+#include "bookstorectl/verify/search.hpp"
 
 namespace bookstore::verify {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/base/bytes.hpp>
+#include <bookstore/platform/base/bytes.hpp>
 
 #include <algorithm>
 

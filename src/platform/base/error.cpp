@@ -1,4 +1,4 @@
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 #include <array>
 #include <cstdio>

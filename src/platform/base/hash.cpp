@@ -1,10 +1,10 @@
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 #include <boost/algorithm/hex.hpp>
 #include <openssl/sha.h>
 #include <xxhash.h>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 namespace bookstore::base {
 

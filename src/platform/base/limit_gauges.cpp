@@ -1,4 +1,4 @@
-#include <bookstore/base/limit_gauges.hpp>
+#include <bookstore/platform/base/limit_gauges.hpp>
 
 #include <prometheus/gauge.h>
 

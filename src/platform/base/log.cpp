@@ -1,4 +1,4 @@
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include <algorithm>
 #include <array>
@@ -21,7 +21,7 @@
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::base::log {
 namespace {

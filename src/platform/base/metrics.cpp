@@ -1,4 +1,4 @@
-#include <bookstore/base/metrics.hpp>
+#include <bookstore/platform/base/metrics.hpp>
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include <bookstore/base/output.hpp>
+#include <bookstore/platform/base/output.hpp>
 
 #include <fcntl.h>
 #include <unistd.h>

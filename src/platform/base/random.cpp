@@ -1,4 +1,4 @@
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include <cerrno>
 #include <cstdio>
@@ -7,7 +7,7 @@
 #include <openssl/sha.h>
 #include <sys/random.h>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::base {
 

@@ -1,10 +1,10 @@
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 
 #include <limits>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::base {
 namespace {

@@ -1,9 +1,9 @@
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 #include <absl/time/time.h>
 #include <unicode/timezone.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::base {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/base/worker.hpp>
+#include <bookstore/platform/base/worker.hpp>
 
 #include <condition_variable>
 #include <deque>
@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::base {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/http/client.hpp>
+#include <bookstore/platform/http/client.hpp>
 
 #include <array>
 #include <list>
@@ -8,9 +8,9 @@
 
 #include <boost/asio/write.hpp>
 
-#include "http/parser.hpp"
-#include "http/wire.hpp"
-#include "net/connect.hpp"
+#include "platform/http/parser.hpp"
+#include "platform/http/wire.hpp"
+#include "platform/net/connect.hpp"
 
 namespace bookstore::http {
 namespace {

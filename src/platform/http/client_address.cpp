@@ -1,10 +1,10 @@
-#include <bookstore/http/client_address.hpp>
+#include <bookstore/platform/http/client_address.hpp>
 
 #include <boost/asio/ip/address.hpp>
 
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
-#include "http/wire.hpp"
+#include "platform/http/wire.hpp"
 
 namespace bookstore::http {
 namespace {

@@ -1,4 +1,4 @@
-#include "http/connection_manager.hpp"
+#include "platform/http/connection_manager.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -7,8 +7,8 @@
 #include <prometheus/gauge.h>
 #include <prometheus/histogram.h>
 
-#include "http/session.hpp"
-#include <bookstore/http/problem.hpp>
+#include "platform/http/session.hpp"
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 namespace {

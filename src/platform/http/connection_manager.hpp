@@ -11,11 +11,11 @@
 #include <unordered_set>
 #include <vector>
 
-#include "http/wire.hpp"
-#include "net/asio.hpp"
-#include <bookstore/base/limit_gauges.hpp>
-#include <bookstore/http/request_scheduler.hpp>
-#include <bookstore/http/server.hpp>
+#include "platform/http/wire.hpp"
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/base/limit_gauges.hpp>
+#include <bookstore/platform/http/request_scheduler.hpp>
+#include <bookstore/platform/http/server.hpp>
 
 namespace bookstore::http {
 

@@ -1,4 +1,4 @@
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,7 +11,7 @@
 #include <boost/url/encode.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 
-#include "http/wire.hpp"
+#include "platform/http/wire.hpp"
 
 namespace bookstore::http {
 

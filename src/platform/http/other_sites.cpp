@@ -1,10 +1,10 @@
-#include <bookstore/http/other_sites.hpp>
+#include <bookstore/platform/http/other_sites.hpp>
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 namespace {

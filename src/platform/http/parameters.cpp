@@ -1,8 +1,8 @@
-#include <bookstore/http/parameters.hpp>
+#include <bookstore/platform/http/parameters.hpp>
 
 #include <algorithm>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::http {
 

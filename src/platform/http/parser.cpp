@@ -1,4 +1,4 @@
-#include "http/parser.hpp"
+#include "platform/http/parser.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 #include <boost/url/pct_string_view.hpp>
 #include <boost/version.hpp>
 
-#include "http/wire.hpp"
+#include "platform/http/wire.hpp"
 
 namespace bookstore::http {
 

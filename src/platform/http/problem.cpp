@@ -1,9 +1,9 @@
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 #include <boost/json/serialize.hpp>
 
-#include "http/wire.hpp"
-#include <bookstore/base/text.hpp>
+#include "platform/http/wire.hpp"
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::http {
 namespace {

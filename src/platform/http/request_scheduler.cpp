@@ -1,4 +1,4 @@
-#include <bookstore/http/request_scheduler.hpp>
+#include <bookstore/platform/http/request_scheduler.hpp>
 
 #include <algorithm>
 #include <utility>

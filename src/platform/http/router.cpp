@@ -1,4 +1,4 @@
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 #include <algorithm>
 #include <array>
@@ -7,11 +7,11 @@
 #include <boost/asio/detached.hpp>
 #include <openssl/crypto.h>
 
-#include "http/parser.hpp"
-#include "http/token_guard.hpp"
-#include "http/wire.hpp"
-#include <bookstore/base/log.hpp>
-#include <bookstore/http/problem.hpp>
+#include "platform/http/parser.hpp"
+#include "platform/http/token_guard.hpp"
+#include "platform/http/wire.hpp"
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 

@@ -1,4 +1,4 @@
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/http/server.hpp>
 
 #include <array>
 #include <system_error>
@@ -7,11 +7,11 @@
 
 #include <boost/asio/ip/v6_only.hpp>
 
-#include "http/connection_manager.hpp"
-#include "http/session.hpp"
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include "platform/http/connection_manager.hpp"
+#include "platform/http/session.hpp"
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::http {
 

@@ -1,11 +1,11 @@
-#include "http/session.hpp"
+#include "platform/http/session.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/http/client_address.hpp>
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 namespace {

@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "http/connection_manager.hpp"
-#include "http/parser.hpp"
-#include "net/asio.hpp"
-#include <bookstore/net/stream.hpp>
+#include "platform/http/connection_manager.hpp"
+#include "platform/http/parser.hpp"
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/net/stream.hpp>
 
 namespace bookstore::http {
 

@@ -1,4 +1,4 @@
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/platform/http/static_files.hpp>
 
 #include <algorithm>
 #include <array>
@@ -7,13 +7,13 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
-#include "http/parser.hpp"
-#include "http/wire.hpp"
+#include "platform/http/parser.hpp"
+#include "platform/http/wire.hpp"
 
 namespace bookstore::http {
 namespace {

@@ -1,4 +1,4 @@
-#include "http/token_guard.hpp"
+#include "platform/http/token_guard.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,9 +12,9 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
-#include "http/wire.hpp"
-#include <bookstore/http/client_address.hpp>
-#include <bookstore/http/problem.hpp>
+#include "platform/http/wire.hpp"
+#include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 namespace {

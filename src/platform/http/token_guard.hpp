@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 namespace bookstore::http {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::http {
 

@@ -1,4 +1,4 @@
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -17,7 +17,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::net {
 namespace {

@@ -1,4 +1,4 @@
-#include "net/connect.hpp"
+#include "platform/net/connect.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -7,7 +7,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-#include "net/resolver.hpp"
+#include "platform/net/resolver.hpp"
 
 namespace bookstore::net {
 namespace {

@@ -4,11 +4,11 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "net/asio.hpp"
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/stream.hpp>
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/stream.hpp>
 
 namespace bookstore::net {
 

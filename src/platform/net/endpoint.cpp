@@ -1,11 +1,11 @@
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 #include <algorithm>
 #include <optional>
 
 #include <boost/asio/ip/address.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::net {
 namespace {

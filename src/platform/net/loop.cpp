@@ -1,4 +1,4 @@
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/cancellation_type.hpp>
@@ -10,9 +10,9 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <time.h>
 
-#include "net/asio.hpp"
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/promise.hpp>
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::net {
 namespace {

@@ -1,4 +1,4 @@
-#include "net/resolver.hpp"
+#include "platform/net/resolver.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -10,7 +10,7 @@
 
 #include <boost/asio/post.hpp>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::net {
 namespace {

@@ -13,10 +13,10 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "net/asio.hpp"
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/promise.hpp>
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::net {
 

@@ -1,11 +1,11 @@
-#include <bookstore/net/stream.hpp>
+#include <bookstore/platform/net/stream.hpp>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include <boost/asio/post.hpp>
 
-#include "net/asio.hpp"
+#include "platform/net/asio.hpp"
 
 namespace bookstore::net {
 namespace {

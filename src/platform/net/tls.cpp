@@ -1,4 +1,4 @@
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/net/tls.hpp>
 
 #include <algorithm>
 #include <cerrno>

@@ -1,9 +1,9 @@
-#include <bookstore/net/watched_tls.hpp>
+#include <bookstore/platform/net/watched_tls.hpp>
 
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::net {
 

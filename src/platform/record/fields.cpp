@@ -1,8 +1,8 @@
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 #include <algorithm>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::record {
 

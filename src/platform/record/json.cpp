@@ -1,4 +1,4 @@
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::record {
 

@@ -1,4 +1,4 @@
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/table.hpp>
 
 #include <algorithm>
 #include <stdexcept>

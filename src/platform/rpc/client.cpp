@@ -1,12 +1,12 @@
-#include "rpc/client.hpp"
+#include "platform/rpc/client.hpp"
 
 #include <prometheus/counter.h>
 
-#include "net/connect.hpp"
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
+#include "platform/net/connect.hpp"
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::rpc {
 

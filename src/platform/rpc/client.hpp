@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "rpc/connection.hpp"
-#include <bookstore/net/promise.hpp>
+#include "platform/rpc/connection.hpp"
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::rpc {
 

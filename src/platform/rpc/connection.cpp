@@ -1,4 +1,4 @@
-#include "rpc/connection.hpp"
+#include "platform/rpc/connection.hpp"
 
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -9,12 +9,12 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include "http/parser.hpp"
-#include "http/wire.hpp"
-#include "net/connect.hpp"
-#include <bookstore/base/limits.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include "platform/http/parser.hpp"
+#include "platform/http/wire.hpp"
+#include "platform/net/connect.hpp"
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::rpc {
 

@@ -14,12 +14,12 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "net/asio.hpp"
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/rpc/frame.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include "platform/net/asio.hpp"
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
 namespace bookstore::rpc {
 

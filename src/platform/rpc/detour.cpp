@@ -1,4 +1,4 @@
-#include <bookstore/rpc/detour.hpp>
+#include <bookstore/platform/rpc/detour.hpp>
 
 #include <algorithm>
 #include <map>
@@ -7,13 +7,13 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
-#include "rpc/link_measure.hpp"
+#include "platform/rpc/link_measure.hpp"
 
 namespace bookstore::rpc {
 

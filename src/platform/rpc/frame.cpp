@@ -1,8 +1,8 @@
-#include <bookstore/rpc/frame.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 namespace bookstore::rpc {
 namespace {

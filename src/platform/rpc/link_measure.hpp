@@ -6,7 +6,7 @@
 #include <array>
 #include <cstddef>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::rpc {
 

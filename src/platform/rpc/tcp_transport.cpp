@@ -1,4 +1,4 @@
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
 #include <algorithm>
 #include <array>
@@ -7,11 +7,11 @@
 
 #include <prometheus/counter.h>
 
-#include "rpc/client.hpp"
-#include "rpc/connection.hpp"
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
+#include "platform/rpc/client.hpp"
+#include "platform/rpc/connection.hpp"
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::rpc {
 

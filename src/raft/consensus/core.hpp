@@ -7,14 +7,14 @@
 #include <optional>
 #include <vector>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
-#include "consensus/log.hpp"
-#include "consensus/membership.hpp"
-#include "consensus/progress.hpp"
+#include "raft/consensus/log.hpp"
+#include "raft/consensus/membership.hpp"
+#include "raft/consensus/progress.hpp"
 
 namespace bookstore::consensus {
 

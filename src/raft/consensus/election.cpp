@@ -2,7 +2,7 @@
 // leadership (3.10). A vote counts when it is durable, the candidate's own vote included.
 #include <algorithm>
 
-#include "consensus/core.hpp"
+#include "raft/consensus/core.hpp"
 
 namespace bookstore::consensus {
 namespace {

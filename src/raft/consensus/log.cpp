@@ -1,9 +1,9 @@
-#include "consensus/log.hpp"
+#include "raft/consensus/log.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::consensus {
 

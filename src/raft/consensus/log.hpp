@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 namespace bookstore::consensus {
 

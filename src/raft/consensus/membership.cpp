@@ -1,14 +1,14 @@
 // Membership: one server is added or removed at a time, and new nodes learn the log before they vote (chapter
 // 4).
-#include "consensus/membership.hpp"
+#include "raft/consensus/membership.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
-#include "consensus/core.hpp"
+#include "raft/consensus/core.hpp"
 
 namespace bookstore::consensus {
 namespace {

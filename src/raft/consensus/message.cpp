@@ -1,6 +1,6 @@
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::consensus {
 namespace {

@@ -1,4 +1,4 @@
-#include "consensus/progress.hpp"
+#include "raft/consensus/progress.hpp"
 
 namespace bookstore::consensus {
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace bookstore::consensus {
 

@@ -1,12 +1,12 @@
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
-#include "consensus/core.hpp"
+#include "raft/consensus/core.hpp"
 
 namespace bookstore::consensus {
 

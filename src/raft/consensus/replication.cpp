@@ -2,9 +2,9 @@
 // snapshots (5).
 #include <algorithm>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
-#include "consensus/core.hpp"
+#include "raft/consensus/core.hpp"
 
 namespace bookstore::consensus {
 namespace {

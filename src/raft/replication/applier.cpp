@@ -1,11 +1,11 @@
-#include "replication/applier.hpp"
+#include "raft/replication/applier.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::replication {
 namespace {

@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/replication/packed_strings.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

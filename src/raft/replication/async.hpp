@@ -7,11 +7,11 @@
 #include <memory>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 namespace bookstore::replication {
 

@@ -1,9 +1,9 @@
-#include "replication/batcher.hpp"
+#include "raft/replication/batcher.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 namespace bookstore::replication {
 

@@ -14,11 +14,11 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

@@ -1,16 +1,16 @@
-#include "replication/bootstrap.hpp"
+#include "raft/replication/bootstrap.hpp"
 
 #include <algorithm>
 #include <filesystem>
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

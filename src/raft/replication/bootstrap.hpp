@@ -10,11 +10,11 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/consensus/raft.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::replication {
 

@@ -11,9 +11,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace prometheus {
 class Gauge;

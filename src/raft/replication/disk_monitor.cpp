@@ -1,4 +1,4 @@
-#include "replication/disk_monitor.hpp"
+#include "raft/replication/disk_monitor.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -7,7 +7,7 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 namespace bookstore::replication {
 namespace {

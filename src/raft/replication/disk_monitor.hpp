@@ -8,14 +8,14 @@
 #include <optional>
 #include <string>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

@@ -9,11 +9,11 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
-#include "replication/disk_monitor.hpp"
+#include "raft/replication/disk_monitor.hpp"
 
 namespace prometheus {
 class Gauge;

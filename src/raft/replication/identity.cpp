@@ -1,13 +1,13 @@
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/replication/packed_strings.hpp>
-#include <bookstore/replication/roster.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
+#include <bookstore/raft/replication/roster.hpp>
 
 namespace bookstore::replication {
 namespace {

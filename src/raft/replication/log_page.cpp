@@ -1,8 +1,8 @@
-#include <bookstore/replication/log_page.hpp>
+#include <bookstore/raft/replication/log_page.hpp>
 
 #include <algorithm>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 

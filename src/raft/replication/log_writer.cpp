@@ -1,4 +1,4 @@
-#include "replication/log_writer.hpp"
+#include "raft/replication/log_writer.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -7,8 +7,8 @@
 #include <prometheus/counter.h>
 #include <prometheus/histogram.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 namespace bookstore::replication {
 namespace {

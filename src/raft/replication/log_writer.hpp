@@ -9,13 +9,13 @@
 #include <optional>
 #include <string>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/consensus/raft.hpp>
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

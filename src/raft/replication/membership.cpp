@@ -1,13 +1,13 @@
-#include "replication/membership.hpp"
+#include "raft/replication/membership.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/log.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

@@ -12,11 +12,11 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/consensus/raft.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

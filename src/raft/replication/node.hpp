@@ -18,23 +18,23 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
-#include "replication/applier.hpp"
-#include "replication/async.hpp"
-#include "replication/batcher.hpp"
-#include "replication/bootstrap.hpp"
-#include "replication/contents.hpp"
-#include "replication/health.hpp"
-#include "replication/log_writer.hpp"
-#include "replication/membership.hpp"
-#include "replication/peers.hpp"
-#include "replication/purger.hpp"
-#include "replication/raft_driver.hpp"
-#include "replication/read_index.hpp"
-#include "replication/snapshot_transfer.hpp"
+#include "raft/replication/applier.hpp"
+#include "raft/replication/async.hpp"
+#include "raft/replication/batcher.hpp"
+#include "raft/replication/bootstrap.hpp"
+#include "raft/replication/contents.hpp"
+#include "raft/replication/health.hpp"
+#include "raft/replication/log_writer.hpp"
+#include "raft/replication/membership.hpp"
+#include "raft/replication/peers.hpp"
+#include "raft/replication/purger.hpp"
+#include "raft/replication/raft_driver.hpp"
+#include "raft/replication/read_index.hpp"
+#include "raft/replication/snapshot_transfer.hpp"
 
 namespace bookstore::replication {
 

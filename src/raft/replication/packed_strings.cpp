@@ -1,4 +1,4 @@
-#include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
 
 namespace bookstore::replication {
 

@@ -1,9 +1,9 @@
-#include "replication/peers.hpp"
+#include "raft/replication/peers.hpp"
 
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 namespace bookstore::replication {
 

@@ -8,10 +8,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/replication/protocol.hpp>
-#include <bookstore/replication/replica.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::replication {
 

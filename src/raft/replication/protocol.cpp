@@ -1,8 +1,8 @@
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
+#include <bookstore/platform/base/bytes.hpp>
 
 namespace bookstore::replication {
 

@@ -1,10 +1,10 @@
-#include "replication/purger.hpp"
+#include "raft/replication/purger.hpp"
 
 #include <algorithm>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

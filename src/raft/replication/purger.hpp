@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <memory>
 
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 namespace bookstore::replication {
 

@@ -1,14 +1,14 @@
-#include "replication/raft_driver.hpp"
+#include "raft/replication/raft_driver.hpp"
 
 #include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
-#include "replication/node.hpp"
-#include "replication/trace.hpp"
+#include "raft/replication/node.hpp"
+#include "raft/replication/trace.hpp"
 
 namespace bookstore::replication {
 namespace {

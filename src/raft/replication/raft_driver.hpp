@@ -6,12 +6,12 @@
 #include <optional>
 #include <string>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/consensus/raft.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
-#include "replication/batcher.hpp"
-#include "replication/log_writer.hpp"
+#include "raft/replication/batcher.hpp"
+#include "raft/replication/log_writer.hpp"
 
 namespace bookstore::replication {
 

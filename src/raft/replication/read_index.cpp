@@ -1,12 +1,12 @@
-#include "replication/read_index.hpp"
+#include "raft/replication/read_index.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

@@ -11,10 +11,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 
 namespace bookstore::replication {
 

@@ -5,12 +5,12 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

@@ -1,10 +1,10 @@
-#include <bookstore/replication/roster.hpp>
+#include <bookstore/raft/replication/roster.hpp>
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
+#include <bookstore/platform/base/bytes.hpp>
 
 namespace bookstore::replication {
 namespace {

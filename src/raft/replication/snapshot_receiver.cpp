@@ -1,12 +1,12 @@
-#include "replication/snapshot_receiver.hpp"
+#include "raft/replication/snapshot_receiver.hpp"
 
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
 namespace bookstore::replication {
 namespace {

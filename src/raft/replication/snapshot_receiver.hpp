@@ -12,15 +12,15 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
-#include "replication/async.hpp"
-#include "replication/disk_monitor.hpp"
+#include "raft/replication/async.hpp"
+#include "raft/replication/disk_monitor.hpp"
 
 namespace bookstore::replication {
 

@@ -1,12 +1,12 @@
-#include "replication/snapshot_transfer.hpp"
+#include "raft/replication/snapshot_transfer.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "replication/node.hpp"
+#include "raft/replication/node.hpp"
 
 namespace bookstore::replication {
 namespace {

@@ -13,11 +13,11 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
-#include "replication/snapshot_receiver.hpp"
+#include "raft/replication/snapshot_receiver.hpp"
 
 namespace bookstore::replication {
 

@@ -1,4 +1,4 @@
-#include "replication/trace.hpp"
+#include "raft/replication/trace.hpp"
 
 #include <algorithm>
 #include <array>
@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 namespace bookstore::replication {
 namespace {

@@ -11,7 +11,7 @@
 /// candidate's is outdated), `log` (the candidate's lacks entries), `leader` (the voter has one) or `voted`.
 #include <string_view>
 
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 namespace bookstore::replication {
 

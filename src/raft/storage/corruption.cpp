@@ -1,4 +1,4 @@
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
 #include <algorithm>
 #include <ctime>
@@ -7,7 +7,7 @@
 
 #include <absl/time/time.h>
 
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::storage {
 namespace {

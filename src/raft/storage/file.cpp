@@ -1,4 +1,4 @@
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 #include <algorithm>
 #include <array>
@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "storage/env.hpp"
+#include "raft/storage/env.hpp"
 
 namespace bookstore::storage {
 namespace {

@@ -1,14 +1,14 @@
-#include "storage/log_record.hpp"
+#include "raft/storage/log_record.hpp"
 
 #include <array>
 #include <limits>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
-#include "storage/log_segment.hpp"
+#include "raft/storage/log_segment.hpp"
 
 namespace bookstore::storage {
 namespace {

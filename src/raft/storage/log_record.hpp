@@ -22,7 +22,7 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
 namespace bookstore::storage {
 

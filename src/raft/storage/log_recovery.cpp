@@ -1,4 +1,4 @@
-#include "storage/log_recovery.hpp"
+#include "raft/storage/log_recovery.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -18,10 +18,10 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
-#include "storage/log_record.hpp"
-#include "storage/log_segment.hpp"
+#include "raft/storage/log_record.hpp"
+#include "raft/storage/log_segment.hpp"
 
 namespace bookstore::storage {
 

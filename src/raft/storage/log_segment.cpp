@@ -1,4 +1,4 @@
-#include "storage/log_segment.hpp"
+#include "raft/storage/log_segment.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -10,10 +10,10 @@
 #include <system_error>
 #include <utility>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
 namespace bookstore::storage {
 namespace {

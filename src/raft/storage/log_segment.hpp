@@ -27,9 +27,9 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "storage/env.hpp"
+#include "raft/storage/env.hpp"
 
 namespace bookstore::storage {
 

@@ -1,4 +1,4 @@
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
 #include <algorithm>
 #include <cerrno>
@@ -10,15 +10,15 @@
 
 #include <sys/file.h>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
-#include "storage/env.hpp"
-#include "storage/log_record.hpp"
-#include "storage/log_recovery.hpp"
-#include "storage/log_segment.hpp"
+#include "raft/storage/env.hpp"
+#include "raft/storage/log_record.hpp"
+#include "raft/storage/log_recovery.hpp"
+#include "raft/storage/log_segment.hpp"
 
 namespace bookstore::storage {
 namespace {

@@ -1,15 +1,15 @@
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
 #include <sys/stat.h>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "storage/sqlite.hpp"
-#include "storage/state_schema.hpp"
+#include "raft/storage/sqlite.hpp"
+#include "raft/storage/state_schema.hpp"
 
 namespace bookstore::storage {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/sqlite.hpp"
+#include "raft/storage/sqlite.hpp"
 
 #include <cerrno>
 #include <cstring>
@@ -9,8 +9,8 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
 namespace bookstore::storage::sqlite {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 struct sqlite3;
 struct sqlite3_stmt;

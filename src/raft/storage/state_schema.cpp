@@ -1,13 +1,13 @@
-#include "storage/state_schema.hpp"
+#include "raft/storage/state_schema.hpp"
 
 #include <algorithm>
 #include <array>
 #include <vector>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::storage {
 namespace {

@@ -12,10 +12,10 @@
 #include <span>
 #include <string>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
-#include "storage/sqlite.hpp"
+#include "raft/storage/sqlite.hpp"
 
 namespace bookstore::storage {
 

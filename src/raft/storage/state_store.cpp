@@ -1,4 +1,4 @@
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 #include <algorithm>
 #include <filesystem>
@@ -8,13 +8,13 @@
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
-#include "storage/sqlite.hpp"
-#include "storage/state_schema.hpp"
+#include "raft/storage/sqlite.hpp"
+#include "raft/storage/state_schema.hpp"
 
 namespace bookstore::storage {
 namespace {

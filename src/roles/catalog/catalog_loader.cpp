@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/money.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::roles::catalog {

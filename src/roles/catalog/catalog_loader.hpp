@@ -7,15 +7,15 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/import/catalog_file.hpp>
 #include <bookstore/shop/book.hpp>
 #include <bookstore/shop/commands.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 namespace bookstore::roles::catalog {
 
-/// Reads a catalogue file (bookstore/import/catalog_file.hpp) or the default catalogue. A file always gives
-/// the same parts, so that a new leader can continue. A book without an id gets the highest id before it
-/// plus 1.
+/// Reads a catalogue file (bookstore/shop/files/catalog_file.hpp) or the default catalogue. A file always
+/// gives the same parts, so that a new leader can continue. A book without an id gets the highest id before
+/// it plus 1.
 class CatalogLoader {
 public:
     /// An empty `file` stands for the default catalogue, or with `start_empty` for one without books. Prices

@@ -5,21 +5,21 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/catalog/import_service.hpp"
+#include "roles/catalog/checkout/reservation_service.hpp"
+#include "roles/catalog/imports/import_service.hpp"
 #include "roles/catalog/invalidation_barrier.hpp"
 #include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
-#include "roles/catalog/reservation_service.hpp"
 #include "roles/group/backup_source.hpp"
 #include "roles/group/debug_log.hpp"
 #include "roles/group/group_member.hpp"

@@ -6,9 +6,9 @@
 #include <prometheus/gauge.h>
 #include <prometheus/histogram.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/cache.hpp>
 
 namespace bookstore::roles::catalog {

@@ -14,7 +14,7 @@
 
 #include <bookstore/cluster/lease.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 

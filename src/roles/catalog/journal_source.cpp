@@ -5,8 +5,8 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 namespace bookstore::roles::catalog {
 

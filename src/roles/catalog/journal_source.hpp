@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/protocol.hpp>
 
 #include "roles/group/group_member.hpp"

@@ -4,11 +4,11 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {

@@ -12,7 +12,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/limit_gauges.hpp>
+#include <bookstore/platform/base/limit_gauges.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"

@@ -4,15 +4,15 @@
 #include <iterator>
 #include <utility>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "roles/catalog/book_search.hpp"
+#include "roles/catalog/search/book_search.hpp"
 #include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::catalog {

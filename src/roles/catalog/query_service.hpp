@@ -6,13 +6,13 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/request_scheduler.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/request_scheduler.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/supply.hpp>
 
-#include "roles/catalog/book_index.hpp"
+#include "roles/catalog/search/book_index.hpp"
 #include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::catalog {

@@ -5,28 +5,28 @@
 
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/books/book_files.hpp"
-#include "roles/frontend/books/leased_cache.hpp"
-#include "roles/frontend/books/read_handler.hpp"
-#include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/imports/book_files.hpp"
+#include "roles/frontend/leased_cache.hpp"
 #include "roles/frontend/orders/journal_handler.hpp"
-#include "roles/frontend/orders/purchase_handler.hpp"
 #include "roles/frontend/pages/shop_pages.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
+#include "roles/frontend/purchase_handler.hpp"
+#include "roles/frontend/read_handler.hpp"
 #include "roles/frontend/replica_selector.hpp"
-#include "roles/frontend/settings/staff_routes.hpp"
-#include "roles/frontend/watcher.hpp"
+#include "roles/frontend/staff/staff_routes.hpp"
+#include "roles/frontend/status/event_feed.hpp"
+#include "roles/frontend/status/watcher.hpp"
 #include "roles/group/group_member.hpp"
-#include "roles/link/stripe_detour.hpp"
+#include "roles/link/payments/stripe_detour.hpp"
 
 namespace bookstore::roles {
 

@@ -1,4 +1,4 @@
-#include "roles/frontend/books/leased_cache.hpp"
+#include "roles/frontend/leased_cache.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -6,12 +6,12 @@
 
 #include <prometheus/counter.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/http/static_files.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/http/static_files.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "roles/group/debug_log.hpp"
 

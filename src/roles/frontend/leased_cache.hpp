@@ -10,17 +10,17 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
 #include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/cluster/lease.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/event_feed.hpp"
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/status/event_feed.hpp"
+#include "roles/frontend/status/status.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,4 +1,4 @@
-#include "roles/frontend/orders/purchase_batcher.hpp"
+#include "roles/frontend/purchase_batcher.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -6,7 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::roles::frontend {
 

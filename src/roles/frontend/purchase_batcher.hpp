@@ -13,7 +13,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 

@@ -1,14 +1,14 @@
-#include "roles/frontend/orders/purchase_handler.hpp"
+#include "roles/frontend/purchase_handler.hpp"
 
 #include <prometheus/counter.h>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/routes.hpp"
+#include "roles/frontend/status/event_feed.hpp"
 #include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::frontend {

@@ -6,14 +6,14 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/http/handler.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/handler.hpp>
+#include <bookstore/platform/http/message.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
-#include "roles/frontend/orders/purchase_batcher.hpp"
+#include "roles/frontend/purchase_batcher.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/status/status.hpp"
 #include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::frontend {

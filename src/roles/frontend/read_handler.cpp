@@ -1,17 +1,17 @@
-#include "roles/frontend/books/read_handler.hpp"
+#include "roles/frontend/read_handler.hpp"
 
 #include <optional>
 
 #include <prometheus/counter.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
 #include "roles/frontend/routes.hpp"
 #include "roles/group/debug_log.hpp"

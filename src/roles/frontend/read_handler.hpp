@@ -9,16 +9,16 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/books/leased_cache.hpp"
+#include "roles/frontend/leased_cache.hpp"
 #include "roles/frontend/replica_selector.hpp"
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/status/status.hpp"
 
 namespace bookstore::roles::frontend {
 

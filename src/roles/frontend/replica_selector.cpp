@@ -5,8 +5,8 @@
 
 #include <prometheus/counter.h>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "roles/group/debug_log.hpp"
 

@@ -8,10 +8,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/limit_gauges.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/cluster/retry.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/limit_gauges.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 

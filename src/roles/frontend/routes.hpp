@@ -3,11 +3,11 @@
 /// \file
 /// The groups of a frontend's routes, their context, and the rules on who may do what.
 
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
-#include "roles/frontend/books/read_handler.hpp"
-#include "roles/frontend/orders/cashier.hpp"
-#include "roles/frontend/orders/wrong_codes.hpp"
+#include "roles/frontend/checkout/wrong_codes.hpp"
+#include "roles/frontend/payments/cashier.hpp"
+#include "roles/frontend/read_handler.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
 #include "roles/link/change_route.hpp"
 

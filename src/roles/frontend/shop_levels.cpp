@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
 namespace bookstore::roles::frontend {

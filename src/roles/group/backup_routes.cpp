@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles {
 namespace {

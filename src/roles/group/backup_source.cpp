@@ -14,12 +14,12 @@
 #include <prometheus/gauge.h>
 #include <sys/stat.h>
 
-#include <bookstore/base/log.hpp>
 #include <bookstore/cluster/description.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/settings.hpp>
+#include <bookstore/raft/storage/file.hpp>
 #include <bookstore/shop/commands.hpp>
-#include <bookstore/storage/file.hpp>
 
 #include "roles/group/group_member.hpp"
 

@@ -12,14 +12,14 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/worker.hpp>
 #include <bookstore/cluster/leader_client.hpp>
+#include <bookstore/platform/base/worker.hpp>
 #include <bookstore/protocol/route.hpp>
-#include <bookstore/replication/log_page.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/log_page.hpp>
+#include <bookstore/raft/replication/replica.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
 
 namespace bookstore::roles {
 

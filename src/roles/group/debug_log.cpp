@@ -1,6 +1,6 @@
 #include "roles/group/debug_log.hpp"
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 #include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {

@@ -3,8 +3,8 @@
 /// The lines with which --log-level=debug follows a request through the tiers. At other levels each function
 /// returns at once. No line has a key, a token or a customer's data.
 
+#include <bookstore/platform/rpc/detour.hpp>
 #include <bookstore/protocol/protocol.hpp>
-#include <bookstore/rpc/detour.hpp>
 #include <bookstore/shop/journal.hpp>
 
 namespace bookstore::roles {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <bookstore/protocol/heartbeat.hpp>
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
 #include "roles/group/clock_exchange.hpp"
 #include "roles/group/debug_log.hpp"

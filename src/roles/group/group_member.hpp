@@ -5,10 +5,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/protocol/route.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles {

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <deque>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::roles {
 

@@ -5,9 +5,9 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "roles/group/group_member.hpp"
 

@@ -11,7 +11,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/group/roster_plan.hpp"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <bookstore/protocol/directory.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::roles {
 

@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 #include "roles/group/group_member.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 namespace bookstore::roles {
 namespace {

@@ -1,6 +1,6 @@
 #include "roles/link/call_batcher.hpp"
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 namespace bookstore::roles {
 

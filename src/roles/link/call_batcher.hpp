@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {

@@ -1,7 +1,7 @@
 #include "roles/link/change_route.hpp"
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::roles {
 namespace {

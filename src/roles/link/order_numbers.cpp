@@ -1,7 +1,7 @@
 #include "roles/link/order_numbers.hpp"
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::roles::order {
 

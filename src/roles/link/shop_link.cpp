@@ -1,7 +1,7 @@
 #include "roles/link/shop_link.hpp"
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
 #include "roles/group/group_member.hpp"
 

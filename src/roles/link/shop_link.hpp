@@ -7,7 +7,7 @@
 #include <functional>
 
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/link/call_batcher.hpp"

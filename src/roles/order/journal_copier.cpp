@@ -6,9 +6,9 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 #include "roles/order/journal_reader.hpp"
 

@@ -5,7 +5,7 @@
 /// a restore or a recovery. docs/design/purchase.md explains the protocol, tests/model/journal.pml
 /// checks it.
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include "roles/group/leader_task.hpp"
 #include "roles/link/order_numbers.hpp"

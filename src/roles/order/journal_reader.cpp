@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/customers.hpp>
 
 namespace bookstore::roles::order {

@@ -4,11 +4,11 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
@@ -19,10 +19,10 @@
 #include "roles/group/group_member.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/order/journal_copier.hpp"
-#include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
+#include "roles/order/orders/order_reader.hpp"
+#include "roles/order/orders/watched_network.hpp"
 #include "roles/order/services.hpp"
-#include "roles/order/watched_network.hpp"
 
 namespace bookstore::roles {
 namespace {

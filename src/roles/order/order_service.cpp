@@ -6,7 +6,7 @@
 
 #include <prometheus/counter.h>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "roles/group/debug_log.hpp"
 

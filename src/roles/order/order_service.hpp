@@ -11,10 +11,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/leader_client.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 

@@ -1,13 +1,13 @@
-#include <bookstore/findings/alarm.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
 #include <algorithm>
 #include <sstream>
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

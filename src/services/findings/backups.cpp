@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include <bookstore/findings/alarm.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -5,11 +5,11 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/shop/commands.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -1,9 +1,9 @@
 // The codes of findings, and the order of the checks. docs/operate/monitor.md lists the codes, and
-// src/papers/languages has their texts for the owner.
+// src/services/papers/languages has their texts for the owner.
 #include <algorithm>
 #include <array>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

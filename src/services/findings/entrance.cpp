@@ -1,10 +1,10 @@
-// The entrance, as each frontend sees it at its own host: see src/server/entrance_watch.cpp.
+// The entrance, as each frontend sees it at its own host: see src/bookstored/entrance_watch.cpp.
 #include <algorithm>
 #include <set>
 
 #include <boost/algorithm/string/join.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -2,10 +2,10 @@
 #include <charconv>
 #include <cmath>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -4,9 +4,9 @@
 #include <cstdlib>
 #include <set>
 
-#include <bookstore/net/certificates.hpp>
+#include <bookstore/platform/net/certificates.hpp>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

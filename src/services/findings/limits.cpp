@@ -1,7 +1,7 @@
 // The rules about limits that turn customers away. base::LimitGauges has their metrics.
 #include <cmath>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

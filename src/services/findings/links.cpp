@@ -1,8 +1,8 @@
-// The links between hosts, from the measures that each process keeps (src/rpc/link_measure.hpp).
+// The links between hosts, from the measures that each process keeps (src/platform/rpc/link_measure.hpp).
 #include <algorithm>
 #include <cmath>
 
-#include "findings/rules.hpp"
+#include "services/findings/rules.hpp"
 
 namespace bookstore::findings {
 namespace {

@@ -4,7 +4,7 @@
 #include <ranges>
 #include <set>
 
-#include <bookstore/findings/findings.hpp>
+#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::findings {
 

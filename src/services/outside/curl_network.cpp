@@ -16,13 +16,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/promise.hpp>
-#include <bookstore/outside/network.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/services/outside/network.hpp>
 
-#include "outside/public_address.hpp"
+#include "services/outside/public_address.hpp"
 
 namespace bookstore::outside {
 namespace {

@@ -1,4 +1,4 @@
-#include "outside/encodings.hpp"
+#include "services/outside/encodings.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -6,8 +6,8 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <openssl/evp.h>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
 namespace bookstore::outside {
 

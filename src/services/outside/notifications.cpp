@@ -1,4 +1,4 @@
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
 #include <algorithm>
 #include <ctime>
@@ -9,11 +9,11 @@
 
 #include <openssl/hmac.h>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json.hpp>
 
-#include "outside/encodings.hpp"
+#include "services/outside/encodings.hpp"
 
 namespace bookstore::outside {
 namespace {

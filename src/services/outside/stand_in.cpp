@@ -1,4 +1,4 @@
-#include <bookstore/outside/stand_in.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
 #include <algorithm>
 #include <deque>
@@ -9,8 +9,8 @@
 #include <boost/json/value.hpp>
 #include <boost/url/pct_string_view.hpp>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
 namespace bookstore::outside {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,10 +11,10 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 namespace bookstore::outside::stripe {
 

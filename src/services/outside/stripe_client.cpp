@@ -1,8 +1,8 @@
-#include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/services/outside/stripe_client.hpp>
 
 #include <algorithm>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::outside::stripe {
 

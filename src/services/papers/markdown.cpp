@@ -1,4 +1,4 @@
-#include "papers/markdown.hpp"
+#include "services/papers/markdown.hpp"
 
 #include <algorithm>
 #include <cstdlib>

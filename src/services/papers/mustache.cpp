@@ -1,4 +1,4 @@
-#include "papers/mustache.hpp"
+#include "services/papers/mustache.hpp"
 
 #include <algorithm>
 #include <span>

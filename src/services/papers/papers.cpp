@@ -1,4 +1,4 @@
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
 #include <numeric>
 
@@ -7,11 +7,11 @@
 #include <boost/algorithm/string/split.hpp>
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/ledger.hpp>
 
-#include "papers/markdown.hpp"
+#include "services/papers/markdown.hpp"
 
 namespace bookstore::papers {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/papers/renderer.hpp>
+#include <bookstore/services/papers/renderer.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -11,15 +11,15 @@
 #include <unicode/plurrule.h>
 #include <unicode/timezone.h>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/static_files.hpp>
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/static_files.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 #include <bookstore/shop/discounts.hpp>
 
-#include "papers/mustache.hpp"
+#include "services/papers/mustache.hpp"
 
 namespace bookstore::papers {
 

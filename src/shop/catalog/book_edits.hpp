@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 #include "shop/catalog/catalog.hpp"
 

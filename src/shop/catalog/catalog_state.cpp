@@ -5,7 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 #include "shop/catalog/catalog.hpp"
 

@@ -1,14 +1,14 @@
 // Writes books as CSV. The reader recognises such a file by its columns: see system_of().
-#include "import/book_csv.hpp"
+#include "shop/files/book_csv.hpp"
 
 #include <algorithm>
 #include <array>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
-#include "import/cells.hpp"
-#include "import/later_fields.hpp"
-#include "import/raw_book.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/later_fields.hpp"
+#include "shop/files/raw_book.hpp"
 
 namespace bookstore::shop {
 

@@ -1,4 +1,4 @@
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,9 +13,9 @@
 #include <boost/icl/interval_set.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 
-#include "import/book_csv.hpp"
-#include "import/cells.hpp"
-#include "import/values/book_values.hpp"
+#include "shop/files/book_csv.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/values/book_values.hpp"
 
 namespace bookstore::shop {
 namespace {

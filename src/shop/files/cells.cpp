@@ -1,4 +1,4 @@
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 #include <algorithm>
 #include <array>
@@ -6,8 +6,8 @@
 
 #include <unicode/locid.h>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::shop::files {

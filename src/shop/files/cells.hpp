@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "import/words.hpp"
+#include "shop/files/words.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,4 +1,4 @@
-#include "import/raw_book.hpp"
+#include "shop/files/raw_book.hpp"
 
 #include <algorithm>
 

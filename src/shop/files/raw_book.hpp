@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// The common result of the readers of all formats: a book's values as text, before they are checked.
-#include "import/cells.hpp"
-#include "import/rows/text_records.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
 

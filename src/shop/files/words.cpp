@@ -1,10 +1,10 @@
-#include "import/words.hpp"
+#include "shop/files/words.hpp"
 
 #include <algorithm>
 
 #include <unicode/unistr.h>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,7 +1,7 @@
 // The charges at level 11, for its logs and its stored orders. They are a function of the order's
 // totals, and no refund has a purpose. money/charges.cpp has the present rule.
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 #include "shop/former/former.hpp"
 

@@ -1,6 +1,6 @@
 // Imports up to level 9, which match each row by itself.
 
-#include "shop/catalog/import_matching.hpp"
+#include "shop/catalog/imports/import_matching.hpp"
 #include "shop/former/former.hpp"
 
 namespace bookstore::shop {

@@ -23,7 +23,7 @@
 
 #include <ranges>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 #include "shop/former/former.hpp"
 #include "shop/money/purposes.hpp"

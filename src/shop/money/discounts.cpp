@@ -1,7 +1,7 @@
 // Turns the discounts of a sale into the prices of its copies.
 #include <algorithm>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 #include <bookstore/shop/counter.hpp>
 
 #include "shop/money/purposes.hpp"

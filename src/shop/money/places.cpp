@@ -9,7 +9,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <unicode/uloc.h>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
 namespace bookstore::shop {
 namespace {

@@ -7,8 +7,8 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {

@@ -1,8 +1,8 @@
 #include <bookstore/shop/customers.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 namespace bookstore::shop {
 namespace {

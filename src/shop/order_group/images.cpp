@@ -1,7 +1,7 @@
 #include <bookstore/shop/image_store.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 namespace bookstore::shop {

@@ -5,8 +5,8 @@
 
 #include <boost/icl/interval_set.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/shop/customers.hpp>
 #include <bookstore/shop/image_store.hpp>
 #include <bookstore/shop/outbox.hpp>

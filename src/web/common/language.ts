@@ -1,4 +1,4 @@
-/** A page's texts, from its section of a file in src/papers/languages. "Texts" in docs/design/web.md has the format. */
+/** A page's texts, from its section of a file in src/services/papers/languages. "Texts" in docs/design/web.md has the format. */
 import {locale} from './settings';
 
 /** From build.mjs: the script with a page's texts in a language other than English, by a name such as "shop-de". */

@@ -1,4 +1,4 @@
-/** Everything that has happened so far, as the demo program reports it: src/lab/demo/demo_timeline.hpp. */
+/** Everything that has happened so far, as the demo program reports it: src/bookstorectl/lab/demo/demo_timeline.hpp. */
 import {pause, request} from '../common/request';
 import {signal} from '../common/signal';
 
@@ -64,7 +64,7 @@ export interface Happening {
     text: string;
 }
 
-/** src/lab/demo/demo_contents.cpp says which message has which members. */
+/** src/bookstorectl/lab/demo/demo_contents.cpp says which message has which members. */
 export interface Contents {
     is?: string;
     detour?: [from: string, to: string]; ///< the message is one of two hops between these processes

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "consensus/progress.hpp"
+#include "raft/consensus/progress.hpp"
 #include "sim/raft/node.hpp"
 
 namespace bookstore::sim {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 namespace bookstore::sim {
 

@@ -1,6 +1,6 @@
 #include "sim/raft/disk.hpp"
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::sim {
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 #include "sim/raft/faults.hpp"
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
 #include "sim/raft/faults.hpp"
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include <bookstore/consensus/raft.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
 
 #include "sim/raft/disk.hpp"
 #include "sim/raft/network.hpp"

@@ -4,7 +4,7 @@
 #include <array>
 #include <sstream>
 
-#include "consensus/progress.hpp"
+#include "raft/consensus/progress.hpp"
 
 namespace bookstore::sim {
 

@@ -4,10 +4,10 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
-#include "ctl/admin/audit_check.hpp"
-#include "ctl/admin/audit_payments.hpp"
+#include "bookstorectl/admin/audit_check.hpp"
+#include "bookstorectl/admin/audit_payments.hpp"
 #include "sim/shop/checker.hpp"
 
 namespace bookstore::shopsim {

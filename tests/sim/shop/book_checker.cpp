@@ -6,7 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 #include "sim/shop/catalog_model.hpp"
 #include "sim/shop/journal_checker.hpp"

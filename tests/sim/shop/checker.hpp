@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include <bookstore/bookstorectl/verify/check.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/verify/check.hpp>
 
 #include "sim/shop/client.hpp"
 #include "sim/shop/host.hpp"

@@ -7,7 +7,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "sim/shop/catalog_model.hpp"
 

@@ -13,8 +13,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <bookstore/bookstorectl/verify/history.hpp>
 #include <bookstore/shop/order.hpp>
-#include <bookstore/verify/history.hpp>
 
 #include "sim/shop/network.hpp"
 #include "sim/shop/observations.hpp"

@@ -1,7 +1,7 @@
 // A book leaves the shop before its day of publication only if the staff has confirmed that, and its orders
 // do not lapse before that day.
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 #include "sim/shop/payment_checker.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 #include "sim/shop/simulation.hpp"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <exception>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 namespace bookstore::shopsim {
 

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/worker.hpp>
+#include <bookstore/bookstored/node.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/server/node.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/worker.hpp>
 
 #include "sim/shop/stripe.hpp"
 #include "support/memory_log.hpp"

@@ -5,7 +5,7 @@
 #include <ranges>
 #include <tuple>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "sim/simulator.hpp"

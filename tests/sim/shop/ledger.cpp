@@ -3,7 +3,7 @@
 #include <numeric>
 #include <ranges>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 #include "sim/simulator.hpp"
 

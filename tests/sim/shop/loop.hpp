@@ -13,7 +13,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 #include "sim/simulator.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
 #include "support/mail_text.hpp"
 

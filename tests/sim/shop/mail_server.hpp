@@ -3,7 +3,7 @@
 /// \file
 /// A mail server that refuses some mails, defers others for ever, and has a quota and passing troubles.
 
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 #include <bookstore/shop/mail.hpp>
 
 #include "sim/shop/journal_checker.hpp"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include "sim/mutants.hpp"
 #include "sim/shop/counter.hpp"

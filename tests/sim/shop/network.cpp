@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 #include "support/cached_response.hpp"
 

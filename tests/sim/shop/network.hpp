@@ -16,12 +16,12 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
-#include "rpc/client.hpp"
+#include "platform/rpc/client.hpp"
 #include "sim/shop/loop.hpp"
 #include "sim/shop/scenario.hpp"
 #include "sim/simulator.hpp"

@@ -15,10 +15,10 @@
 
 #include <boost/json/object.hpp>
 
+#include <bookstore/bookstorectl/verify/history.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 #include <bookstore/shop/order.hpp>
-#include <bookstore/verify/history.hpp>
 
 namespace bookstore::shopsim {
 

@@ -2,7 +2,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "sim/shop/ledger.hpp"
 

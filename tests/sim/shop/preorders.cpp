@@ -6,7 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 #include "sim/shop/payment_checker.hpp"

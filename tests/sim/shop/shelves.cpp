@@ -4,7 +4,7 @@
 
 #include <boost/json/value.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 #include "sim/shop/payment_checker.hpp"
 

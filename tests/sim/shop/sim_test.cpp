@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include "sim/shop/counter.hpp"
 #include "sim/shop/simulation.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 namespace bookstore::shopsim {
 namespace {

@@ -3,7 +3,7 @@
 /// \file
 /// Stripe behind an unreliable network, with the banks and the dashboard that act on its sessions.
 
-#include <bookstore/outside/stand_in.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
 #include "sim/shop/mail_server.hpp"
 #include "sim/shop/network.hpp"

@@ -6,7 +6,7 @@ import shutil
 import threading
 import unittest
 
-import offsite_test
+from backups import offsite_test
 from support.restic import NEWER_TOOLS, serve
 from support.shop import long_test
 

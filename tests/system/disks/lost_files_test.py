@@ -4,7 +4,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from doctor_test import run
+from monitoring.doctor_test import run
 from support.shop import QUICK_ELECTIONS, TIMEOUT_S, Process, Shop, wait_until
 
 

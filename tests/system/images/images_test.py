@@ -1,4 +1,4 @@
-"""Images with real disks and `bookstorectl images`. tests/unit/api/images_test.cpp has their rules."""
+"""Images with real disks and `bookstorectl images`. tests/unit/api/images/images_test.cpp has their rules."""
 import hashlib
 import json
 import random

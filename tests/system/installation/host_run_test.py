@@ -25,7 +25,7 @@ class Run(unittest.TestCase):
         self.hosts, tools = self.folder / 'hosts', self.folder / 'tools'
         tools.mkdir()
         for name in ('ssh', 'sudo', 'systemctl'):
-            (tools / name).symlink_to(Path(__file__).resolve().parent / 'support' / 'host_stand_in.py')
+            (tools / name).symlink_to(Path(__file__).resolve().parents[1] / 'support' / 'host_stand_in.py')
         (tools / 'python3').symlink_to(sys.executable)
         for name in ('sync', 'sleep'):
             (tools / name).symlink_to(shutil.which('true'))

@@ -1,7 +1,7 @@
 """Clients behind common proxies with default settings: no buyer gets another buyer's order, every answered purchase is on record once, and
 no read shows a stock from before an answered purchase.
 
-PROXY_PURCHASES=10000 python3 -m unittest -v proxies_test       # by hand: more of the same
+PROXY_PURCHASES=10000 python3 -m unittest -v installation.proxies_test       # by hand: more of the same
 """
 import itertools
 import os

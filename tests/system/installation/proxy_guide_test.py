@@ -8,7 +8,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from proxies_test import HAPROXY, NGINX, ProxyTest
+from installation.proxies_test import HAPROXY, NGINX, ProxyTest
 from support import http
 from support.shop import BIN, LONG_LEASE, TIMEOUT_S, TOP, Shop, free_ports, long_test, wait_until
 

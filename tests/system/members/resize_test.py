@@ -5,7 +5,7 @@ import socket
 import unittest
 from contextlib import suppress
 
-from reload_test import APPLIED, reload
+from members.reload_test import APPLIED, reload
 from support.history import History
 from support.network import Network, needs_network
 from support.promises import audited_orders, bookstorectl, check_promises

@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from full_disk_test import SmallDisk
+from disks.full_disk_test import SmallDisk
 from measure_alerts import FAULTS, ONE_HOST, OWNER, THREE_HOSTS, fault
-from resize_test import Operator
+from members.resize_test import Operator
 from support import following, http
 from support.mail_server import MailServer
 from support.network import needs_network

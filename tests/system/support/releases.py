@@ -78,7 +78,7 @@ class Reader:
 
 
 def entries_in(body, first, count):
-    """See src/storage/log_record.cpp."""
+    """See src/raft/storage/log_record.cpp."""
     parts = body.take(1)[0]
     if parts & 1:
         body.take(40)

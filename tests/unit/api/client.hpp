@@ -11,7 +11,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::api {
 

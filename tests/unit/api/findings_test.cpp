@@ -4,7 +4,7 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <catch2/catch.hpp>
 
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 
 #include "unit/api/samples.hpp"
 #include "unit/cluster/config_fixture.hpp"
@@ -255,7 +255,8 @@ TEST_CASE("one refused address is not reported as an outage of mail", "[api][fin
     CHECK(codes_at(shop) == Texts{"mails-waiting"});
 }
 
-// The sentence about customers. tests/system/true_alarms_test.py has the faults that need real processes.
+// The sentence about customers. tests/system/monitoring/true_alarms_test.py has the faults that need real
+// processes.
 
 const std::string sells = "can browse and order", browses = "can browse, but not order",
                   closed = "cannot use the shop", cannot_tell = "cannot tell";

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/outside/stand_in.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
 namespace bookstore::api {
 

@@ -3,12 +3,12 @@
 #include <catch2/catch.hpp>
 #include <prometheus/gauge.h>
 
-#include <bookstore/http/client_address.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/bookstored/node.hpp>
+#include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/server/node.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 

@@ -10,7 +10,7 @@
 /// network are the simulator's, and disks are in memory. Time starts at 2026-01-31T12:01:40Z, and passes only
 /// inside calls. There are no sockets and no threads, so limits of connections, uploads and backup files
 /// need a system test.
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include "unit/api/client.hpp"
 #include "unit/api/outside.hpp"

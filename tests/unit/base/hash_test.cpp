@@ -1,4 +1,4 @@
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 #include <set>
 #include <string>

@@ -1,4 +1,4 @@
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
 #include <array>
 #include <regex>

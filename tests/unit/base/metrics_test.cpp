@@ -1,4 +1,4 @@
-#include <bookstore/base/metrics.hpp>
+#include <bookstore/platform/base/metrics.hpp>
 
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>

@@ -1,4 +1,4 @@
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include <array>
 #include <limits>

@@ -1,4 +1,4 @@
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 #include <limits>
 

@@ -1,4 +1,4 @@
-#include <bookstore/base/worker.hpp>
+#include <bookstore/platform/base/worker.hpp>
 
 #include <atomic>
 #include <chrono>

@@ -6,8 +6,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
 #include <bookstore/cluster/lease.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 namespace bookstore::cluster::lease_protocol_test {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace bookstore::consensus {
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "consensus/log.hpp"
+#include "raft/consensus/log.hpp"
 #include "unit/consensus/entries.hpp"
 
 namespace log_test {

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
 #include "unit/consensus/entries.hpp"
 

@@ -1,7 +1,7 @@
 // The bytes of every Raft message of ce5ceac.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
 namespace bookstore::consensus::pinned_bytes_test {
 namespace {

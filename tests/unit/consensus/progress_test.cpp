@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "consensus/progress.hpp"
+#include "raft/consensus/progress.hpp"
 
 namespace progress_test {
 

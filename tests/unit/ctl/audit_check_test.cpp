@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "ctl/admin/audit_check.hpp"
+#include "bookstorectl/admin/audit_check.hpp"
 
 namespace bookstore::ctl::audit_check_test {
 namespace {

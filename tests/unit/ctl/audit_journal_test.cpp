@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "ctl/admin/audit_check.hpp"
+#include "bookstorectl/admin/audit_check.hpp"
 
 namespace bookstore::ctl::audit_journal_test {
 namespace {

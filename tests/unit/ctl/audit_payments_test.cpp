@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "ctl/admin/audit_payments.hpp"
+#include "bookstorectl/admin/audit_payments.hpp"
 
 namespace bookstore::ctl::audit_payments_test {
 namespace {

@@ -1,5 +1,5 @@
 // The files of the entrance, and doctor's findings. tests/hosts/entrance_test.py runs them.
-#include "ctl/hosts/entrance_check.hpp"
+#include "bookstorectl/hosts/entrance_check.hpp"
 
 #include <catch2/catch.hpp>
 

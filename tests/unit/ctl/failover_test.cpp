@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
 
 #include "unit/ctl/fake_shop.hpp"
 

@@ -11,12 +11,12 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/lab/commands.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/bookstorectl/lab/commands.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::ctl {
 

@@ -1,5 +1,5 @@
 // The plans of bookstorectl host: which host does what, and in which order.
-#include "ctl/hosts/host_plans.hpp"
+#include "bookstorectl/hosts/host_plans.hpp"
 
 #include <catch2/catch.hpp>
 

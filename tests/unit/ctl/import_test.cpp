@@ -8,8 +8,8 @@
 
 #include <bookstore/protocol/http_api.hpp>
 
-#include "ctl/shop/book_file.hpp"
-#include "ctl/shop/books.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/imports/book_file.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 namespace import_test {

@@ -5,7 +5,7 @@
 
 #include <bookstore/cluster/config.hpp>
 
-#include "ctl/hosts/safe_config.hpp"
+#include "bookstorectl/hosts/safe_config.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 #include <catch2/catch.hpp>

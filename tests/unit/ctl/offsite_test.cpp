@@ -1,9 +1,9 @@
 // The order of off-site snapshots, and which of them expire.
 #include <catch2/catch.hpp>
 
-#include "ctl/admin/backup.hpp"
-#include "ctl/admin/offsite_restic.hpp"
-#include "ctl/admin/offsite_snapshots.hpp"
+#include "bookstorectl/admin/backup.hpp"
+#include "bookstorectl/admin/offsite_restic.hpp"
+#include "bookstorectl/admin/offsite_snapshots.hpp"
 
 namespace bookstore::ctl::offsite_test {
 namespace {

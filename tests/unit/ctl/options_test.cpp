@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "ctl/options.hpp"
+#include "bookstorectl/options.hpp"
 
 #include "unit/ctl/fake_shop.hpp"
 

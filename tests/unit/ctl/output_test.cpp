@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "ctl/output.hpp"
+#include "bookstorectl/output.hpp"
 
 namespace bookstore::ctl::output_test {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/findings/alarm.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
 #include "unit/findings/healthy.hpp"
 

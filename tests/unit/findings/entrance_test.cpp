@@ -1,5 +1,5 @@
-// The rules for the entrance. tests/system/entrance_test.py and tests/hosts/entrance_faults_test.py cause the
-// facts.
+// The rules for the entrance. tests/system/installation/entrance_test.py and
+// tests/hosts/entrance_faults_test.py cause the facts.
 #include "healthy.hpp"
 
 namespace bookstore::findings::entrance_test {

@@ -3,7 +3,7 @@
 /// The facts of a healthy shop, for tests to change.
 #include <catch2/catch.hpp>
 
-#include <bookstore/findings/findings.hpp>
+#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::findings::healthy {
 

@@ -1,4 +1,4 @@
-#include <bookstore/http/client_address.hpp>
+#include <bookstore/platform/http/client_address.hpp>
 
 #include <catch2/catch.hpp>
 

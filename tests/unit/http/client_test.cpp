@@ -1,4 +1,4 @@
-#include <bookstore/http/client.hpp>
+#include <bookstore/platform/http/client.hpp>
 
 #include "unit/http/server_fixture.hpp"
 

@@ -1,5 +1,5 @@
 // Every limit is reached, and hostile input harms nobody but its sender.
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/http/server_fixture.hpp"
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "http/wire.hpp"
+#include "platform/http/wire.hpp"
 
 namespace message_test {
 

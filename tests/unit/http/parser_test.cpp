@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "http/parser.hpp"
+#include "platform/http/parser.hpp"
 
 namespace parser_test {
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/http/problem.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace problem_test {
 

@@ -11,7 +11,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::http::test {
 

@@ -1,4 +1,4 @@
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 #include "unit/net/loop_fixture.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// A server on a free loopback port with a few handlers to talk to.
-#include <bookstore/http/server.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "unit/http/raw_client.hpp"
 #include "unit/net/loop_fixture.hpp"

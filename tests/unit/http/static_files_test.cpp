@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/platform/http/static_files.hpp>
 
 namespace static_files_test {
 

@@ -1,7 +1,7 @@
 // The server and the client over TLS. Everything else is the same as without it.
-#include <bookstore/http/client.hpp>
+#include <bookstore/platform/http/client.hpp>
 
-#include "net/connect.hpp"
+#include "platform/net/connect.hpp"
 #include "support/certificates.hpp"
 #include "unit/http/server_fixture.hpp"
 

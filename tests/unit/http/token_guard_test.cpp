@@ -1,5 +1,5 @@
 // The limit on wrong tokens, in virtual time.
-#include "http/token_guard.hpp"
+#include "platform/http/token_guard.hpp"
 
 #include <string>
 

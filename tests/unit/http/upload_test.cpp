@@ -1,7 +1,7 @@
 // Routes with a body limit of their own.
 #include <string>
 
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/http/server.hpp>
 
 #include "unit/http/raw_client.hpp"
 #include "unit/net/loop_fixture.hpp"

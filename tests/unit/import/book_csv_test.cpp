@@ -1,4 +1,4 @@
-#include "import/book_csv.hpp"
+#include "shop/files/book_csv.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 #include <filesystem>
 

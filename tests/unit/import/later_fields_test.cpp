@@ -1,7 +1,7 @@
 // The columns of supply and of goods.
 #include <catch2/catch.hpp>
 
-#include "import/later_fields.hpp"
+#include "shop/files/later_fields.hpp"
 #include "unit/import/reading.hpp"
 
 namespace bookstore::shop::later_fields_test {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 namespace bookstore::shop {
 

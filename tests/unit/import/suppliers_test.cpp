@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <unicode/unistr.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "reading.hpp"
 

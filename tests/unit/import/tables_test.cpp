@@ -1,7 +1,7 @@
 // Tables as booksellers and other shops' programs write them, and the shop's own export.
 #include <catch2/catch.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 #include "reading.hpp"
 

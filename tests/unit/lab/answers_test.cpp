@@ -1,10 +1,10 @@
 // Stale reads, double orders and lost orders in the answers that the lab's customers get.
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
+#include <bookstore/platform/base/random.hpp>
 
-#include "lab/demo/demo_answers.hpp"
+#include "bookstorectl/lab/demo/demo_answers.hpp"
 
 namespace answers_test {
 

@@ -6,7 +6,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include "lab/bench/workload.hpp"
+#include "bookstorectl/lab/bench/workload.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 namespace bench_test {

@@ -7,17 +7,17 @@
 #include <catch2/catch.hpp>
 #include <unistd.h>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/rpc/detour.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/protocol.hpp>
-#include <bookstore/rpc/detour.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
-#include "lab/demo/demo_cluster.hpp"
-#include "lab/demo/demo_messages.hpp"
-#include "lab/demo/demo_timeline.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_messages.hpp"
+#include "bookstorectl/lab/demo/demo_timeline.hpp"
 
 namespace demo_test {
 

@@ -8,9 +8,9 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
 
-#include "lab/torture/torture_faults.hpp"
+#include "bookstorectl/lab/torture/torture_faults.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 namespace bookstore::ctl::torture::torture_test {

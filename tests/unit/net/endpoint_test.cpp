@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace endpoint_test {
 

@@ -8,10 +8,10 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 /// CHECK for what is awaited. Catch's own macros mention their operand once more behind `false &&` in a
 /// loop's condition, and GCC 12 awaits it there in spite of the `false`.

@@ -10,7 +10,7 @@
 
 #include <netdb.h>
 
-#include "net/resolver.hpp"
+#include "platform/net/resolver.hpp"
 
 namespace bookstore::net::test {
 

@@ -1,9 +1,9 @@
 // Names that are slow, fail or change, and connections to names with several addresses.
-#include "net/resolver.hpp"
+#include "platform/net/resolver.hpp"
 
 #include <optional>
 
-#include "net/connect.hpp"
+#include "platform/net/connect.hpp"
 #include "support/virtual_scheduler.hpp"
 #include "unit/net/loop_fixture.hpp"
 #include "unit/net/name_table.hpp"

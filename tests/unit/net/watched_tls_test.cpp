@@ -1,4 +1,4 @@
-#include <bookstore/net/watched_tls.hpp>
+#include <bookstore/platform/net/watched_tls.hpp>
 
 #include <catch2/catch.hpp>
 

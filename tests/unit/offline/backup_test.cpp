@@ -1,17 +1,17 @@
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/offline/restore.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/restore.hpp>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/recover.hpp>
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/recover.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
-#include <bookstore/storage/state_store.hpp>
 
 #include <sys/wait.h>
 #include <unistd.h>

@@ -1,14 +1,14 @@
-#include <bookstore/offline/following.hpp>
+#include <bookstore/bookstorectl/offline/following.hpp>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/offline/backup_file.hpp>
-#include <bookstore/offline/restore.hpp>
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/bookstorectl/offline/backup_file.hpp>
+#include <bookstore/bookstorectl/offline/restore.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
 
 #include "unit/storage/files_fixture.hpp"
 

@@ -2,9 +2,9 @@
 /// Images in `state.db`.
 #include <catch2/catch.hpp>
 
+#include <bookstore/raft/storage/snapshot_store.hpp>
 #include <bookstore/shop/image_store.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
 
 #include "unit/storage/files_fixture.hpp"
 

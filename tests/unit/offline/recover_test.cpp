@@ -1,11 +1,11 @@
-#include <bookstore/offline/recover.hpp>
+#include <bookstore/bookstorectl/offline/recover.hpp>
 
 #include <functional>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/offline/verify.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 #include <sys/wait.h>
 #include <unistd.h>

@@ -5,10 +5,10 @@
 #include <memory>
 #include <string>
 
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 #include <bookstore/shop/catalog_state.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
 
 namespace bookstore::offline {
 

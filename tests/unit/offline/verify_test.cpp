@@ -1,9 +1,9 @@
-#include <bookstore/offline/verify.hpp>
+#include <bookstore/bookstorectl/offline/verify.hpp>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/offline/recover.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/bookstorectl/offline/recover.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 #include "unit/offline/shop_folder.hpp"
 #include "unit/storage/files_fixture.hpp"

@@ -1,4 +1,4 @@
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 
 #include <numeric>
 

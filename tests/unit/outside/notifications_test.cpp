@@ -1,4 +1,4 @@
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "outside/public_address.hpp"
+#include "services/outside/public_address.hpp"
 
 #include <catch2/catch.hpp>
 

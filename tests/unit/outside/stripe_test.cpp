@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/outside/stand_in.hpp>
-#include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
+#include <bookstore/services/outside/stripe_client.hpp>
 
 #include "support/virtual_scheduler.hpp"
 

@@ -1,4 +1,4 @@
-#include "papers/mustache.hpp"
+#include "services/papers/mustache.hpp"
 
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
 #include <set>
 
@@ -8,8 +8,8 @@
 
 #include <bookstore/protocol/settings.hpp>
 
-#include "outside/encodings.hpp"
-#include "papers/markdown.hpp"
+#include "services/outside/encodings.hpp"
+#include "services/papers/markdown.hpp"
 
 namespace bookstore::papers::papers_test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 #include <bookstore/protocol/cache.hpp>
 
 #include "unit/shop/fixtures.hpp"

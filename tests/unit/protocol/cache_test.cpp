@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/http/message.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 

@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/protocol.hpp>
-#include <bookstore/record/json_reader.hpp>
 
 namespace json_test {
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 #include <bookstore/protocol/protocol.hpp>
 
 #include "support/catch_result.hpp"

@@ -1,5 +1,5 @@
-#include <bookstore/record/codec.hpp>
-#include <bookstore/record/table.hpp>
+#include <bookstore/platform/record/codec.hpp>
+#include <bookstore/platform/record/table.hpp>
 
 #include <catch2/catch.hpp>
 

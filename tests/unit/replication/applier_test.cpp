@@ -1,5 +1,5 @@
 // Committed entries into the state machine, and its rows into the store.
-#include "replication/applier.hpp"
+#include "raft/replication/applier.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

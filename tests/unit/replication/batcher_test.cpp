@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
-#include "replication/batcher.hpp"
+#include "raft/replication/batcher.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

@@ -1,9 +1,9 @@
 // A state that cannot be written for a while: another program holds its lock, or the disk is full.
 #include <catch2/catch.hpp>
 
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
-#include "replication/applier.hpp"
+#include "raft/replication/applier.hpp"
 #include "support/counter_machine.hpp"
 #include "support/memory_state.hpp"
 #include "support/virtual_scheduler.hpp"

@@ -1,5 +1,5 @@
 // From what the disk holds to a member of a group.
-#include "replication/bootstrap.hpp"
+#include "raft/replication/bootstrap.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

@@ -1,5 +1,5 @@
 // When a replica is ready, and when a leader steps down because of its disk.
-#include "replication/health.hpp"
+#include "raft/replication/health.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

@@ -1,5 +1,5 @@
 // Writes to the log, the messages that wait for them, and the disk's latency.
-#include "replication/log_writer.hpp"
+#include "raft/replication/log_writer.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

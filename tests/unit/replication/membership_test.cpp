@@ -1,7 +1,7 @@
 // Lost disks, and members that come and go.
 #include <algorithm>
 
-#include "replication/membership.hpp"
+#include "raft/replication/membership.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

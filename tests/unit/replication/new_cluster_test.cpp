@@ -1,5 +1,5 @@
 // A majority is lost for good, and one replica starts a new cluster.
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"

@@ -1,12 +1,12 @@
 // The bytes of every message of ce5ceac between the replicas of a group.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
-#include "replication/bootstrap.hpp"
-#include "replication/membership.hpp"
-#include "replication/peers.hpp"
-#include "replication/snapshot_receiver.hpp"
+#include "raft/replication/bootstrap.hpp"
+#include "raft/replication/membership.hpp"
+#include "raft/replication/peers.hpp"
+#include "raft/replication/snapshot_receiver.hpp"
 
 namespace bookstore::replication::pinned_bytes_test {
 namespace {

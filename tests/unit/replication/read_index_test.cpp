@@ -1,5 +1,5 @@
 // Linearizable reads.
-#include "replication/async.hpp"
+#include "raft/replication/async.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

@@ -1,7 +1,7 @@
 // `restore` or `recover` was run on several replicas of one group: at most one of them may lead.
 #include <set>
 
-#include <bookstore/replication/identity.hpp>
+#include <bookstore/raft/replication/identity.hpp>
 
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"

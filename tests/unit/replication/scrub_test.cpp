@@ -1,7 +1,7 @@
 // Damage that is found by reading the disk back, and its repair.
 #include <set>
 
-#include "replication/disk_monitor.hpp"
+#include "raft/replication/disk_monitor.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

@@ -1,5 +1,5 @@
 // Receiving and installing a snapshot.
-#include "replication/snapshot_receiver.hpp"
+#include "raft/replication/snapshot_receiver.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 

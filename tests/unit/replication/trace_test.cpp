@@ -1,5 +1,5 @@
 // The lines from which `bookstorectl demo` knows the state of a replica.
-#include "replication/trace.hpp"
+#include "raft/replication/trace.hpp"
 
 #include <catch2/catch.hpp>
 

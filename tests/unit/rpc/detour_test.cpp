@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/rpc/detour.hpp>
+#include <bookstore/platform/rpc/detour.hpp>
 
-#include "rpc/link_measure.hpp"
+#include "platform/rpc/link_measure.hpp"
 #include "support/virtual_network.hpp"
 
 namespace detour_test {

@@ -1,6 +1,6 @@
 // Peer streams under faults of the other end and of the network.
-#include <bookstore/base/random.hpp>
-#include <bookstore/rpc/frame.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
 
 #include "unit/http/raw_client.hpp"
 #include "unit/rpc/transport_fixture.hpp"

@@ -2,11 +2,11 @@
 
 #include <cstring>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/rpc/frame.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
 
 namespace frame_test {
 

@@ -1,5 +1,5 @@
 // Kept connections to a name whose address changes.
-#include <bookstore/http/client.hpp>
+#include <bookstore/platform/http/client.hpp>
 
 #include "unit/net/name_table.hpp"
 #include "unit/rpc/transport_fixture.hpp"

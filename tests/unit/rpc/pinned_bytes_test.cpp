@@ -1,8 +1,8 @@
 // The bytes of every kind of frame of ce5ceac.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/rpc/frame.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
 namespace bookstore::rpc::pinned_bytes_test {
 namespace {

@@ -1,5 +1,5 @@
 // Streams between processes over TLS.
-#include "rpc/connection.hpp"
+#include "platform/rpc/connection.hpp"
 #include "support/certificates.hpp"
 #include "unit/rpc/transport_fixture.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// Two processes on one loop: each a server with a transport attached to it.
-#include <bookstore/http/server.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
 #include "unit/net/loop_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 #include "unit/rpc/transport_fixture.hpp"
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/record/codec.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/codec.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 #include "unit/shop/fixtures.hpp"

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 namespace bookstore::shop::book_test {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

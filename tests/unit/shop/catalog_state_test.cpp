@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

@@ -1,11 +1,11 @@
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/shop/commands.hpp>
 
 #include <limits>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/bytes.hpp>
+#include <bookstore/platform/base/bytes.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

@@ -1,6 +1,6 @@
 /// \file
 /// Shortfalls, the purposes of money, prepayments, and the undoing of steps.
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 #include "unit/shop/checkout_fixture.hpp"

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::shop::test {

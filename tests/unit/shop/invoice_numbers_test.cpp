@@ -1,6 +1,6 @@
 /// \file
 /// The series of invoices and credit notes.
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 #include "unit/shop/checkout_fixture.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "shop/catalog/catalog.hpp"

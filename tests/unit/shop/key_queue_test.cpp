@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 namespace bookstore::shop::key_queue_test {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "unit/shop/checkout_fixture.hpp"

@@ -2,8 +2,8 @@
 // their order shows.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/record/codec.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/codec.hpp>
+#include <bookstore/platform/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop::pinned_bytes_test {

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

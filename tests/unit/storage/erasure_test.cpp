@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "unit/storage/log_fixture.hpp"

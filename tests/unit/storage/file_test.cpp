@@ -1,4 +1,4 @@
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 #include <cerrno>
 #include <system_error>
@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "storage/env.hpp"
+#include "raft/storage/env.hpp"
 #include "unit/storage/files_fixture.hpp"
 
 namespace file_test {

@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 #include "unit/storage/log_fixture.hpp"
 

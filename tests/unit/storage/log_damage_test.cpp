@@ -1,8 +1,8 @@
 // Bytes of the log that change on the disk are found, by a start and by a scrub.
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 #include "unit/storage/log_fixture.hpp"
 

@@ -18,10 +18,10 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
-#include "storage/env.hpp"
-#include "storage/log_segment.hpp"
+#include "raft/storage/env.hpp"
+#include "raft/storage/log_segment.hpp"
 #include "unit/storage/files_fixture.hpp"
 
 namespace bookstore::storage::test {

@@ -1,11 +1,11 @@
 // Contents of a log, also after restarts, kills and power cuts.
-#include <bookstore/storage/log_store.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
 
 #include <algorithm>
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "support/memory_log.hpp"
 #include "unit/storage/log_fixture.hpp"

@@ -1,5 +1,5 @@
 // Snapshots: made while the state changes, received in pieces, and installed in place of the state.
-#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "storage/state_schema.hpp"
+#include "raft/storage/state_schema.hpp"
 #include "unit/storage/faulty_disk.hpp"
 #include "unit/storage/files_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"

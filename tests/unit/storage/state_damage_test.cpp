@@ -5,8 +5,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 #include "unit/storage/files_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"

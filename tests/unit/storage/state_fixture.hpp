@@ -6,8 +6,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::storage::test {
 

@@ -4,8 +4,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/storage/snapshot_store.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 #include "unit/storage/files_fixture.hpp"
 

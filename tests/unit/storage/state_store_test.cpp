@@ -1,4 +1,4 @@
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 #include <algorithm>
 #include <array>
@@ -8,9 +8,9 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
-#include <bookstore/storage/write_blocked.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/write_blocked.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "unit/storage/faulty_disk.hpp"

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
 
 #include "unit/verify/histories.hpp"
 

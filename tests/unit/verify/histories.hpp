@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/verify/check.hpp>
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 namespace bookstore::verify {
 

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
 #include "unit/verify/histories.hpp"
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
+#include "bookstorectl/verify/search.hpp"
 #include "unit/verify/histories.hpp"
-#include "verify/search.hpp"
 
 namespace bookstore::verify::shrink_test {
 namespace {

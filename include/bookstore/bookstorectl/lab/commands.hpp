@@ -1,5 +1,5 @@
 #pragma once
-#include <bookstore/ctl/run.hpp>
+#include <bookstore/bookstorectl/run.hpp>
 
 namespace bookstore::ctl {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::legacy {
 

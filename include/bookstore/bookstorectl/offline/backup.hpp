@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::offline {
 

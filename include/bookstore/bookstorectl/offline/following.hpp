@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/offline/backup.hpp>
-#include <bookstore/replication/log_page.hpp>
-#include <bookstore/storage/corruption.hpp>
-#include <bookstore/storage/file.hpp>
+#include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/replication/log_page.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::offline {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/replication/roster.hpp>
+#include <bookstore/raft/replication/roster.hpp>
 
 namespace bookstore::offline {
 

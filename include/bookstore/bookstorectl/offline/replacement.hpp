@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/storage/file.hpp>
+#include <bookstore/raft/storage/file.hpp>
 
 namespace bookstore::offline {
 

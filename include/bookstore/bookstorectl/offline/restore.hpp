@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::offline {
 

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
 namespace bookstore::verify {
 

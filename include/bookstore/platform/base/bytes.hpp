@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::base {
 

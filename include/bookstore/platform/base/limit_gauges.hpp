@@ -4,9 +4,9 @@
 #include <map>
 #include <string_view>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 namespace bookstore::base {
 

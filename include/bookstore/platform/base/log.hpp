@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::base::log {
 

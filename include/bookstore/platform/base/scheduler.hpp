@@ -5,7 +5,7 @@
 #include <functional>
 #include <memory>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::base {
 

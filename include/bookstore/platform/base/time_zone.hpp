@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::base {
 

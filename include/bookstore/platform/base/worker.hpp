@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 namespace bookstore::base {
 

@@ -7,11 +7,11 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/tls.hpp>
 
 namespace bookstore::http {
 

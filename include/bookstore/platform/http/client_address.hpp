@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::http {
 

@@ -11,7 +11,7 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::http {
 

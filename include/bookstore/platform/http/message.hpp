@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::http {
 

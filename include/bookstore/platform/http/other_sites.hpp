@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/http/router.hpp>
+#include <bookstore/platform/http/router.hpp>
 
 namespace bookstore::http {
 

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <span>
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::http {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::http {
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/http/handler.hpp>
-#include <bookstore/http/parameters.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/http/handler.hpp>
+#include <bookstore/platform/http/parameters.hpp>
 
 namespace bookstore::base {
 class Scheduler;
@@ -124,7 +124,7 @@ public:
     void set_credentials(Credentials credentials) { credentials_ = std::move(credentials); }
 
     /// From now on, clients that have sent too many wrong tokens get 429 for every request with a token. See
-    /// src/http/token_guard.hpp. `scheduler` outlives the router.
+    /// src/platform/http/token_guard.hpp. `scheduler` outlives the router.
     void limit_wrong_tokens(base::Scheduler& scheduler);
 
     struct BodyAllowance {

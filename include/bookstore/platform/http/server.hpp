@@ -11,11 +11,11 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/net/endpoint.hpp>
-#include <bookstore/net/stream.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/platform/net/stream.hpp>
 
 namespace bookstore::http {
 

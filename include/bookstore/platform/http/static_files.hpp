@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/http/message.hpp>
-#include <bookstore/http/static_file.hpp>
+#include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/static_file.hpp>
 
 namespace bookstore::http {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::net {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
 namespace bookstore::net {
 

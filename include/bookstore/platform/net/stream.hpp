@@ -12,7 +12,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/net/tls.hpp>
 
 struct ssl_st; // OpenSSL's SSL
 

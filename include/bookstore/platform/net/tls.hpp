@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 struct ssl_ctx_st; // OpenSSL's SSL_CTX
 

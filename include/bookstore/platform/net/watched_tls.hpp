@@ -3,8 +3,8 @@
 /// The certificates of a running server, which follow their files.
 #include <string>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/net/tls.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/tls.hpp>
 
 namespace bookstore::net {
 

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 namespace bookstore::record {
 

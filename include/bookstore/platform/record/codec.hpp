@@ -16,9 +16,9 @@
 #include <chrono>
 #include <variant>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 namespace bookstore::record {
 

@@ -6,8 +6,8 @@
 
 #include <charconv>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 namespace bookstore::record {
 

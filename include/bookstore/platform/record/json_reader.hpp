@@ -8,7 +8,7 @@
 
 #include <boost/json/value.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 namespace bookstore::record {
 

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 
 namespace bookstore::record {
 

@@ -6,8 +6,8 @@
 
 #include <array>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
 namespace bookstore::record {
 

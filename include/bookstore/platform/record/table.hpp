@@ -7,10 +7,10 @@
 #include <map>
 #include <ranges>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/record/machine.hpp>
-#include <bookstore/record/row.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/record/machine.hpp>
+#include <bookstore/platform/record/row.hpp>
 
 namespace bookstore::record {
 

@@ -17,9 +17,9 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::rpc {
 

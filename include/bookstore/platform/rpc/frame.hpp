@@ -1,13 +1,13 @@
 #pragma once
 /// \file
-/// The wire format of streams between processes, see bookstore/rpc/tcp_transport.hpp.
+/// The wire format of streams between processes, see bookstore/platform/rpc/tcp_transport.hpp.
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::rpc {
 

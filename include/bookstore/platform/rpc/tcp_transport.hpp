@@ -14,10 +14,10 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 
 namespace bookstore::rpc {
 

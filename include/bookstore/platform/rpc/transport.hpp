@@ -11,9 +11,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::rpc {
 

@@ -7,10 +7,10 @@
 #include <variant>
 #include <vector>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace bookstore::consensus {
 

@@ -17,10 +17,10 @@
 #include <variant>
 #include <vector>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/consensus/types.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace bookstore::consensus {
 

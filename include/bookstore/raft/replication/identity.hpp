@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/raft/consensus/types.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::replication {
 

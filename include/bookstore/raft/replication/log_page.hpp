@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
 
 namespace bookstore::replication {
 

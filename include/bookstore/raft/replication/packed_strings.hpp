@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/bytes.hpp>
+#include <bookstore/platform/base/bytes.hpp>
 
 namespace bookstore::replication {
 

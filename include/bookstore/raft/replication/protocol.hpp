@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 
 namespace bookstore::replication {
 

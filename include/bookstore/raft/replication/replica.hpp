@@ -2,7 +2,7 @@
 /// \file
 /// A replicated state machine: Raft with its disk, its network and its timers.
 ///
-/// A command goes through these parts, all in src/replication:
+/// A command goes through these parts, all in src/raft/replication:
 ///
 ///   RaftNode::propose → Batcher (one log entry for many commands) → RaftDriver (consensus::Raft)
 ///     → LogWriter and Peers (durable on a majority) → Applier (state machine) → Batcher → the caller
@@ -16,20 +16,20 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/consensus/raft.hpp>
-#include <bookstore/replication/packed_strings.hpp>
-#include <bookstore/replication/roster.hpp>
-#include <bookstore/rpc/transport.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
+#include <bookstore/raft/consensus/raft.hpp>
+#include <bookstore/raft/replication/packed_strings.hpp>
+#include <bookstore/raft/replication/roster.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::replication {
 

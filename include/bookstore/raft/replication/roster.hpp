@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/consensus/types.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
+#include <bookstore/raft/consensus/types.hpp>
 
 namespace bookstore::replication {
 

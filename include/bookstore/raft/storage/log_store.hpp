@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
 namespace bookstore::storage {
 

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/base/time.hpp>
-#include <bookstore/storage/state_store.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 
 namespace bookstore::storage {
 

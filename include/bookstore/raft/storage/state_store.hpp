@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/storage/corruption.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/raft/storage/corruption.hpp>
 
 namespace bookstore::storage {
 

@@ -11,23 +11,23 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/base/worker.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/base/metrics.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/shop_gate.hpp>
+#include <bookstore/raft/storage/file.hpp>
+#include <bookstore/raft/storage/log_store.hpp>
+#include <bookstore/raft/storage/snapshot_store.hpp>
+#include <bookstore/raft/storage/state_store.hpp>
 #include <bookstore/roles/group/trusted_time.hpp>
-#include <bookstore/rpc/transport.hpp>
-#include <bookstore/storage/file.hpp>
-#include <bookstore/storage/log_store.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
-#include <bookstore/storage/state_store.hpp>
 
 namespace bookstore::outside {
 class Network;

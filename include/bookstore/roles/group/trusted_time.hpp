@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 
 namespace bookstore::roles {
 

@@ -3,9 +3,9 @@
 /// The schedule and the text of the owner's mails about findings, and the look at the shop from outside.
 #include <set>
 
-#include <bookstore/findings/findings.hpp>
-#include <bookstore/outside/network.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/services/findings/findings.hpp>
+#include <bookstore/services/outside/network.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
 namespace bookstore::findings {
 

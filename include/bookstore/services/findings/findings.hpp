@@ -12,8 +12,8 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/base/time.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/time.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
 namespace bookstore::findings {
 

@@ -9,9 +9,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/checkout_settings.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::outside {
 

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 #include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/journal.hpp>
 

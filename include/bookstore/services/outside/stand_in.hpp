@@ -4,7 +4,7 @@
 /// A stand-in for the part of Stripe that the shop uses, for tests, the simulator and the demo. It moves no
 /// money. Pure: the time is a parameter.
 
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 
 namespace bookstore::outside {
 

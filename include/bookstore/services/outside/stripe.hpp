@@ -4,7 +4,7 @@
 /// The part of Stripe's API that the shop uses: requests, objects and signed events
 /// (docs/design/payments.md). Pure. Amounts in structs are the shop's, not Stripe's.
 
-#include <bookstore/outside/network.hpp>
+#include <bookstore/services/outside/network.hpp>
 #include <bookstore/shop/checkout.hpp>
 
 namespace bookstore::outside::stripe {

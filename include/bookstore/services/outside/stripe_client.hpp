@@ -5,9 +5,9 @@
 
 #include <map>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
 namespace bookstore::outside::stripe {
 

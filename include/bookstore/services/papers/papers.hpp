@@ -6,10 +6,10 @@
 
 #include <span>
 
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/papers/renderer.hpp>
-#include <bookstore/protocol/checkout_protocol.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
+#include <bookstore/protocol/tills.hpp>
+#include <bookstore/services/outside/notifications.hpp>
+#include <bookstore/services/papers/renderer.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace bookstore::papers {

@@ -1,8 +1,8 @@
 #pragma once
 
 /// \file
-/// Fills the Mustache templates of src/papers/templates with JSON, and with the texts of
-/// src/papers/languages. docs/design/web.md describes both formats.
+/// Fills the Mustache templates of src/services/papers/templates with JSON, and with the texts of
+/// src/services/papers/languages. docs/design/web.md describes both formats.
 
 #include <map>
 

@@ -8,12 +8,12 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
-#include "lab/bench/workload.hpp"
+#include "bookstorectl/lab/bench/workload.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

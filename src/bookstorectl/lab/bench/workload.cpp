@@ -1,10 +1,10 @@
-#include "lab/bench/workload.hpp"
+#include "bookstorectl/lab/bench/workload.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <cmath>
 
-#include "ctl/options.hpp"
+#include "bookstorectl/options.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include <bookstore/base/random.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::ctl {
 

@@ -20,13 +20,13 @@
 #include <spawn.h>
 #include <unistd.h>
 
-#include "ctl/shop_api.hpp"
-#include "lab/demo/demo_cluster.hpp"
-#include "lab/demo/demo_commands.hpp"
-#include "lab/demo/demo_customers.hpp"
-#include "lab/demo/demo_page.hpp"
-#include "lab/demo/demo_timeline.hpp"
-#include "net/asio.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_commands.hpp"
+#include "bookstorectl/lab/demo/demo_customers.hpp"
+#include "bookstorectl/lab/demo/demo_page.hpp"
+#include "bookstorectl/lab/demo/demo_timeline.hpp"
+#include "bookstorectl/shop_api.hpp"
+#include "platform/net/asio.hpp"
 
 namespace bookstore::ctl {
 namespace demo {

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_answers.hpp"
+#include "bookstorectl/lab/demo/demo_answers.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include <string>
 #include <unordered_map>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::ctl::demo {
 

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
 
 #include <algorithm>
 #include <array>
@@ -19,14 +19,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/http/static_files.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/platform/http/static_files.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "ctl/shop/books.hpp"
-#include "ctl/shop_api.hpp"
-#include "net/asio.hpp"
+#include "bookstorectl/books/books.hpp"
+#include "bookstorectl/shop_api.hpp"
+#include "platform/net/asio.hpp"
 
 namespace bookstore::ctl::demo {
 

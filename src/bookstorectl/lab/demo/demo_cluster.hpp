@@ -18,10 +18,10 @@
 
 #include <bookstore/cluster/config.hpp>
 
-#include "ctl/command.hpp"
-#include "lab/demo/demo_network.hpp"
-#include "lab/demo/demo_state.hpp"
-#include "lab/demo/stand_in_server.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/lab/demo/demo_network.hpp"
+#include "bookstorectl/lab/demo/demo_state.hpp"
+#include "bookstorectl/lab/demo/stand_in_server.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_commands.hpp"
+#include "bookstorectl/lab/demo/demo_commands.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "lab/demo/demo_cluster.hpp"
-#include "lab/demo/demo_customers.hpp"
-#include "lab/demo/demo_requests.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_customers.hpp"
+#include "bookstorectl/lab/demo/demo_requests.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_contents.hpp"
+#include "bookstorectl/lab/demo/demo_contents.hpp"
 
 #include <algorithm>
 #include <span>
@@ -8,12 +8,12 @@
 #include <boost/json/array.hpp>
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/identity.hpp>
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/identity.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
-#include "ctl/output.hpp"
+#include "bookstorectl/output.hpp"
 
 namespace bookstore::ctl::demo {
 namespace {

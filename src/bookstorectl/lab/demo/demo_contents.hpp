@@ -7,8 +7,8 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/consensus/message.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/platform/rpc/transport.hpp>
+#include <bookstore/raft/consensus/message.hpp>
 
 namespace bookstore::ctl::demo {
 

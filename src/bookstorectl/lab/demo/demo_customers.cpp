@@ -1,8 +1,8 @@
-#include "lab/demo/demo_customers.hpp"
+#include "bookstorectl/lab/demo/demo_customers.hpp"
 
 #include <algorithm>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl::demo {
 

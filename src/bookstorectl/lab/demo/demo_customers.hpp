@@ -13,8 +13,8 @@
 
 #include <bookstore/shop/checkout.hpp>
 
-#include "ctl/command.hpp"
-#include "lab/demo/demo_answers.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/lab/demo/demo_answers.hpp"
 
 namespace bookstore::ctl::demo {
 

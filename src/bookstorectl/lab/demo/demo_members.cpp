@@ -7,9 +7,9 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/http/server.hpp>
 
-#include "lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_messages.hpp"
+#include "bookstorectl/lab/demo/demo_messages.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -6,14 +6,14 @@
 
 #include <boost/json/array.hpp>
 
-#include <bookstore/base/bytes.hpp>
-#include <bookstore/consensus/message.hpp>
+#include <bookstore/platform/base/bytes.hpp>
+#include <bookstore/platform/rpc/detour.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 #include <bookstore/protocol/methods.hpp>
-#include <bookstore/replication/protocol.hpp>
-#include <bookstore/rpc/detour.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/raft/consensus/message.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
-#include "lab/demo/demo_contents.hpp"
+#include "bookstorectl/lab/demo/demo_contents.hpp"
 
 namespace bookstore::ctl::demo {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/rpc/frame.hpp>
+#include <bookstore/platform/rpc/frame.hpp>
 
 namespace bookstore::ctl::demo {
 

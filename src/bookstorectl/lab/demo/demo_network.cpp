@@ -1,4 +1,4 @@
-#include "lab/demo/demo_network.hpp"
+#include "bookstorectl/lab/demo/demo_network.hpp"
 
 #include <algorithm>
 #include <list>
@@ -8,11 +8,11 @@
 #include <boost/asio/write.hpp>
 #include <sys/resource.h>
 
-#include <bookstore/ctl/shop_client.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/rpc/tcp_transport.hpp>
 
-#include "net/asio.hpp"
+#include "platform/net/asio.hpp"
 
 namespace bookstore::ctl::demo {
 namespace {

@@ -10,10 +10,10 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 
-#include "lab/demo/demo_messages.hpp"
+#include "bookstorectl/lab/demo/demo_messages.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,16 +1,16 @@
-#include "lab/demo/demo_page.hpp"
+#include "bookstorectl/lab/demo/demo_page.hpp"
 
 #include <span>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/http/other_sites.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/platform/http/other_sites.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/http/static_files.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
-#include "lab/demo/demo_network.hpp"
+#include "bookstorectl/lab/demo/demo_network.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -7,10 +7,10 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/http/server.hpp>
+#include <bookstore/platform/http/server.hpp>
 
-#include "ctl/command.hpp"
-#include "lab/demo/demo_timeline.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/lab/demo/demo_timeline.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,9 +1,9 @@
-#include "lab/demo/demo_requests.hpp"
+#include "bookstorectl/lab/demo/demo_requests.hpp"
 
 #include <utility>
 
-#include "ctl/shop_api.hpp"
-#include "lab/demo/demo_cluster.hpp"
+#include "bookstorectl/lab/demo/demo_cluster.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -8,9 +8,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "ctl/command.hpp"
-#include "lab/demo/demo_customers.hpp"
-#include "lab/demo/demo_network.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/lab/demo/demo_customers.hpp"
+#include "bookstorectl/lab/demo/demo_network.hpp"
 
 namespace bookstore::ctl::demo {
 

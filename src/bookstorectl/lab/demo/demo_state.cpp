@@ -1,4 +1,4 @@
-#include "lab/demo/demo_state.hpp"
+#include "bookstorectl/lab/demo/demo_state.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::ctl::demo {
 namespace {

@@ -1,4 +1,4 @@
-#include "lab/demo/demo_timeline.hpp"
+#include "bookstorectl/lab/demo/demo_timeline.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -7,9 +7,9 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/bookstorectl/shop_client.hpp>
 
-#include "ctl/options.hpp"
+#include "bookstorectl/options.hpp"
 
 namespace bookstore::ctl::demo {
 

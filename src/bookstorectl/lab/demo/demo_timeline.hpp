@@ -15,7 +15,7 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 
 namespace bookstore::ctl::demo {
 

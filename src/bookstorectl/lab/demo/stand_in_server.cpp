@@ -1,4 +1,4 @@
-#include "lab/demo/stand_in_server.hpp"
+#include "bookstorectl/lab/demo/stand_in_server.hpp"
 
 #include <algorithm>
 
@@ -7,13 +7,13 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/other_sites.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/http/other_sites.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
-#include "import/book_csv.hpp"
-#include "lab/demo/demo_network.hpp"
+#include "bookstorectl/lab/demo/demo_network.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace demo {

@@ -5,10 +5,10 @@
 
 #include <deque>
 
-#include <bookstore/http/server.hpp>
-#include <bookstore/outside/stand_in.hpp>
+#include <bookstore/platform/http/server.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl::demo {
 

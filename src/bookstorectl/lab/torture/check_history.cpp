@@ -1,4 +1,4 @@
-#include "lab/torture/check_history.hpp"
+#include "bookstorectl/lab/torture/check_history.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,9 +1,9 @@
 #pragma once
 /// \file
 /// Output of the linearizability checker, for `check-history` and `torture`.
-#include <bookstore/verify/check.hpp>
+#include <bookstore/bookstorectl/verify/check.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {
 

@@ -7,7 +7,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -11,12 +11,12 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
-#include "lab/torture/check_history.hpp"
-#include "lab/torture/torture_checkouts.hpp"
-#include "lab/torture/torture_clients.hpp"
-#include "lab/torture/torture_faults.hpp"
+#include "bookstorectl/lab/torture/check_history.hpp"
+#include "bookstorectl/lab/torture/torture_checkouts.hpp"
+#include "bookstorectl/lab/torture/torture_clients.hpp"
+#include "bookstorectl/lab/torture/torture_faults.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace torture {

@@ -1,12 +1,12 @@
-#include "lab/torture/torture_checkouts.hpp"
+#include "bookstorectl/lab/torture/torture_checkouts.hpp"
 
 #include <algorithm>
 #include <array>
 
 #include <boost/json/array.hpp>
 
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
 

@@ -8,7 +8,7 @@
 
 #include <boost/json/object.hpp>
 
-#include "lab/torture/torture_clients.hpp"
+#include "bookstorectl/lab/torture/torture_clients.hpp"
 
 namespace bookstore::ctl::torture {
 

@@ -1,10 +1,10 @@
-#include "lab/torture/torture_clients.hpp"
+#include "bookstorectl/lab/torture/torture_clients.hpp"
 
 #include <algorithm>
 #include <iterator>
 
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
 

@@ -12,9 +12,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/verify/history.hpp>
+#include <bookstore/bookstorectl/verify/history.hpp>
 
-#include "ctl/command.hpp"
+#include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl::torture {
 

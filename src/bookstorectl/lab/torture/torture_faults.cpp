@@ -1,4 +1,4 @@
-#include "lab/torture/torture_faults.hpp"
+#include "bookstorectl/lab/torture/torture_faults.hpp"
 
 #include <algorithm>
 #include <array>
@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ctl/replicas.hpp"
-#include "ctl/shop_api.hpp"
+#include "bookstorectl/replicas.hpp"
+#include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
 

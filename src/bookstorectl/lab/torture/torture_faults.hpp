@@ -10,8 +10,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "ctl/command.hpp"
-#include "lab/torture/torture_clients.hpp"
+#include "bookstorectl/command.hpp"
+#include "bookstorectl/lab/torture/torture_clients.hpp"
 
 namespace bookstore::ctl::torture {
 

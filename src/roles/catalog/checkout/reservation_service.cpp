@@ -1,8 +1,8 @@
-#include "roles/catalog/reservation_service.hpp"
+#include "roles/catalog/checkout/reservation_service.hpp"
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 
 #include "roles/catalog/query_service.hpp"
 

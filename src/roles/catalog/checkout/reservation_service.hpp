@@ -5,9 +5,9 @@
 /// and unpaid orders whose time is over. It also serves long queues, and keeps the pause for cancellations
 /// and erasures.
 
-#include <bookstore/base/log.hpp>
+#include <bookstore/platform/base/log.hpp>
 
-#include "roles/catalog/pause_clock.hpp"
+#include "roles/catalog/checkout/pause_clock.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/leader_task.hpp"
 

@@ -1,11 +1,11 @@
-#include "roles/catalog/import_service.hpp"
+#include "roles/catalog/imports/import_service.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <map>
 #include <ranges>
 
-#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::catalog {

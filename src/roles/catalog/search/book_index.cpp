@@ -1,4 +1,4 @@
-#include "roles/catalog/book_index.hpp"
+#include "roles/catalog/search/book_index.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,8 +9,8 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {

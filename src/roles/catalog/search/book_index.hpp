@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "roles/catalog/search/text_index.hpp"
 #include <bookstore/shop/catalog_state.hpp>
-#include <bookstore/storage/text_index.hpp>
 
 #include <bookstore/protocol/page_position.hpp>
 

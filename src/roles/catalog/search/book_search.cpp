@@ -1,4 +1,4 @@
-#include "roles/catalog/book_search.hpp"
+#include "roles/catalog/search/book_search.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -8,10 +8,10 @@
 
 #include <boost/algorithm/string.hpp>
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json.hpp>
 
-#include "roles/catalog/relevance.hpp"
+#include "roles/catalog/search/relevance.hpp"
 
 namespace bookstore::roles::catalog {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <bookstore/protocol/protocol.hpp>
 
-#include "roles/catalog/book_index.hpp"
+#include "roles/catalog/search/book_index.hpp"
 #include <bookstore/protocol/page_position.hpp>
 
 namespace bookstore::roles::catalog {

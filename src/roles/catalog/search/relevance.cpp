@@ -1,4 +1,4 @@
-#include "roles/catalog/relevance.hpp"
+#include "roles/catalog/search/relevance.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -7,7 +7,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {

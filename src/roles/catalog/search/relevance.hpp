@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "roles/catalog/book_index.hpp"
+#include "roles/catalog/search/book_index.hpp"
 
 namespace bookstore::roles::catalog {
 

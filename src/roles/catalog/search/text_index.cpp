@@ -1,13 +1,13 @@
-#include <bookstore/storage/text_index.hpp>
+#include "roles/catalog/search/text_index.hpp"
 
 #include <algorithm>
 #include <limits>
 #include <tuple>
 
-#include <bookstore/base/error.hpp>
+#include <bookstore/platform/base/error.hpp>
 
-#include "storage/sqlite.hpp"
-#include "storage/vocabulary.hpp"
+#include "raft/storage/sqlite.hpp"
+#include "roles/catalog/search/vocabulary.hpp"
 
 namespace bookstore::storage {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/storage/text_query.hpp>
+#include "roles/catalog/search/text_query.hpp"
 
 namespace bookstore::storage {
 

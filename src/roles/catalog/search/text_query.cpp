@@ -1,4 +1,4 @@
-#include <bookstore/storage/text_query.hpp>
+#include "roles/catalog/search/text_query.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -9,9 +9,9 @@
 
 #include <unicode/rbnf.h>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "storage/vocabulary.hpp"
+#include "roles/catalog/search/vocabulary.hpp"
 
 namespace bookstore::storage {
 namespace {

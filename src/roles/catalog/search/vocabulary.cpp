@@ -1,11 +1,11 @@
-#include "storage/vocabulary.hpp"
+#include "roles/catalog/search/vocabulary.hpp"
 
 #include <algorithm>
 #include <numeric>
 #include <tuple>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::storage {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/shop/images.hpp>
 
-#include "import/cells.hpp"
-#include "papers/markdown.hpp"
+#include "services/papers/markdown.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

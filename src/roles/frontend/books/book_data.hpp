@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/record/fields.hpp>
+#include <bookstore/platform/record/fields.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "roles/frontend/routes.hpp"
 

@@ -1,12 +1,12 @@
 // Asks Open Library, or a server like it, for the details of an ISBN.
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/outside/network.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/services/outside/network.hpp>
 
 #include "roles/frontend/books/book_data.hpp"
-#include "roles/frontend/books/image_metadata.hpp"
+#include "roles/frontend/images/image_metadata.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {

@@ -3,9 +3,9 @@
 /// \file
 /// The JSON documents of reservations and checkouts in docs/openapi.json.
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/protocol/order_actions.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/protocol/tills.hpp>
 
 namespace bookstore::roles::json {
 

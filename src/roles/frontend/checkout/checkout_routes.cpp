@@ -6,15 +6,15 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/client_address.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/outside/stripe.hpp>
-#include <bookstore/papers/renderer.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/services/outside/stripe.hpp>
+#include <bookstore/services/papers/renderer.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
-#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/checkout/checkout_json.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
 
 namespace bookstore::roles::frontend {

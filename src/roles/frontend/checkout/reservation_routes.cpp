@@ -2,7 +2,7 @@
 
 #include <boost/url/pct_string_view.hpp>
 
-#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/checkout/checkout_json.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
 
 namespace bookstore::roles::frontend {

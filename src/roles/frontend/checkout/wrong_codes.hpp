@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include <bookstore/base/time.hpp>
+#include <bookstore/platform/base/time.hpp>
 
 namespace bookstore::roles::frontend {
 

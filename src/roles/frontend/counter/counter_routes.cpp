@@ -1,9 +1,9 @@
 // Sales at the counter.
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
-#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/checkout/checkout_json.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
 
 namespace bookstore::roles::frontend {

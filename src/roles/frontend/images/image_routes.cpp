@@ -3,11 +3,11 @@
 #include <deque>
 #include <set>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
-#include "roles/frontend/books/image_metadata.hpp"
+#include "roles/frontend/images/image_metadata.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {

@@ -1,4 +1,4 @@
-#include "roles/frontend/books/book_files.hpp"
+#include "roles/frontend/imports/book_files.hpp"
 
 #include <map>
 #include <stdexcept>
@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/money.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/record/json.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {

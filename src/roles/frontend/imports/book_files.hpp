@@ -9,11 +9,11 @@
 #include <optional>
 #include <string_view>
 
-#include <bookstore/base/scheduler.hpp>
-#include <bookstore/base/worker.hpp>
-#include <bookstore/http/handler.hpp>
-#include <bookstore/http/parameters.hpp>
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
+#include <bookstore/platform/base/worker.hpp>
+#include <bookstore/platform/http/handler.hpp>
+#include <bookstore/platform/http/parameters.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -1,6 +1,6 @@
 // The mails that the order group could not send, and repeated confirmations.
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/routes.hpp"

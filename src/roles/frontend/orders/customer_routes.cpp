@@ -1,7 +1,7 @@
 // PATCH and DELETE /v1/orders/{number}/customer.
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/protocol/customer_patch.hpp>
 #include <bookstore/shop/customers.hpp>
 

@@ -2,10 +2,10 @@
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/hash.hpp>
 #include <bookstore/protocol/joint_payment.hpp>
 #include <bookstore/protocol/order_actions.hpp>
+#include <bookstore/services/papers/papers.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"

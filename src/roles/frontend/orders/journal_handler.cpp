@@ -6,8 +6,8 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 

@@ -2,9 +2,9 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"

@@ -1,11 +1,11 @@
 // Reads of orders, the sales report and the ledger.
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
 #include "roles/frontend/orders/sales_report.hpp"

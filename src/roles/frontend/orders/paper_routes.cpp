@@ -2,9 +2,9 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include <bookstore/net/loop.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
 #include "roles/frontend/routes.hpp"
 

@@ -5,11 +5,11 @@
 #include <chrono>
 #include <set>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
-#include "import/book_csv.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

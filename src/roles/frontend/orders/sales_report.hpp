@@ -3,7 +3,7 @@
 /// \file
 /// The requests and documents of GET /v1/reports/sales and GET /v1/ledger. Pure.
 
-#include <bookstore/http/parameters.hpp>
+#include <bookstore/platform/http/parameters.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::frontend {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {

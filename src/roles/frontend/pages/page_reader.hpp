@@ -3,8 +3,8 @@
 /// \file
 /// Reads what one page or sitemap shows, through the cache, and notes each answer.
 
-#include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/pages/page_view.hpp"
+#include "roles/frontend/read_handler.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,7 +1,7 @@
 // /v1/pages: the owner's pages as data. pages/shop_pages.cpp renders them.
 
-#include "papers/markdown.hpp"
 #include "roles/frontend/routes.hpp"
+#include "services/papers/markdown.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -9,17 +9,17 @@
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/static_files.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/static_files.hpp>
+#include <bookstore/services/papers/papers.hpp>
 #include <bookstore/shop/images.hpp>
 
-#include "http/parser.hpp"
-#include "import/book_csv.hpp"
-#include "papers/markdown.hpp"
+#include "platform/http/parser.hpp"
 #include "roles/frontend/pages/owners_style.hpp"
+#include "services/papers/markdown.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The addresses of the shop's pages, and the JSON that fills src/papers/templates/shop.html. Pure.
+/// The addresses of the shop's pages, and the JSON that fills src/services/papers/templates/shop.html. Pure.
 
 #include <boost/json/value.hpp>
 

@@ -3,7 +3,7 @@
 /// \file
 /// The owner's redirects from the addresses of a former shop. Pure.
 
-#include <bookstore/http/message.hpp>
+#include <bookstore/platform/http/message.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace bookstore::roles::frontend {

@@ -5,15 +5,15 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <zlib.h>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/http/static_files.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "papers/markdown.hpp"
 #include "roles/frontend/pages/redirects.hpp"
 #include "roles/group/debug_log.hpp"
+#include "services/papers/markdown.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -3,9 +3,9 @@
 /// \file
 /// Serves the shop's pages and sitemaps, and keeps them in the leased cache (docs/design/cache.md).
 
-#include <bookstore/http/request_scheduler.hpp>
-#include <bookstore/http/router.hpp>
-#include <bookstore/papers/renderer.hpp>
+#include <bookstore/platform/http/request_scheduler.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/services/papers/renderer.hpp>
 
 #include "roles/frontend/pages/page_reader.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"

@@ -4,8 +4,8 @@
 #include <span>
 #include <string>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/http/static_files.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -1,13 +1,13 @@
-#include "roles/frontend/orders/cashier.hpp"
+#include "roles/frontend/payments/cashier.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <set>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "roles/link/stripe_link.hpp"
+#include "roles/link/payments/stripe_link.hpp"
 
 namespace bookstore::roles::payments {
 

@@ -6,7 +6,7 @@
 
 #include <bookstore/protocol/route.hpp>
 
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
 #include "roles/link/shop_link.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -6,7 +6,7 @@
 
 #include <bookstore/protocol/settings.hpp>
 
-#include "roles/frontend/books/leased_cache.hpp"
+#include "roles/frontend/leased_cache.hpp"
 
 namespace bookstore::roles::frontend {
 

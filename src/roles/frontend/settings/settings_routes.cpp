@@ -3,16 +3,16 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/money.hpp>
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/outside/stripe_client.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/money.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/services/outside/notifications.hpp>
+#include <bookstore/services/outside/stripe_client.hpp>
+#include <bookstore/services/papers/papers.hpp>
 
-#include "papers/markdown.hpp"
 #include "roles/frontend/pages/redirects.hpp"
 #include "roles/frontend/routes.hpp"
+#include "services/papers/markdown.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/frontend/settings/staff_routes.hpp"
+#include "roles/frontend/staff/staff_routes.hpp"
 
 #include <set>
 
@@ -6,13 +6,13 @@
 #include <boost/asio/detached.hpp>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/staff_json.hpp>
 #include <bookstore/protocol/staff_links.hpp>
+#include <bookstore/services/papers/papers.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles::frontend {

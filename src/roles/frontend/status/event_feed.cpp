@@ -1,4 +1,4 @@
-#include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/status/event_feed.hpp"
 
 #include <algorithm>
 #include <chrono>

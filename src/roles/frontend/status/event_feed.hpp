@@ -11,9 +11,9 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/health.hpp>
+#include <bookstore/platform/base/scheduler.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
 namespace bookstore::roles::frontend {

@@ -1,4 +1,4 @@
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/status/status.hpp"
 
 #include <chrono>
 #include <cmath>
@@ -9,13 +9,13 @@
 #include <prometheus/gauge.h>
 #include <prometheus/histogram.h>
 
-#include <bookstore/http/problem.hpp>
-#include <bookstore/net/endpoint.hpp>
+#include <bookstore/platform/http/problem.hpp>
+#include <bookstore/platform/net/endpoint.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "roles/frontend/books/leased_cache.hpp"
-#include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/leased_cache.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
+#include "roles/frontend/status/event_feed.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

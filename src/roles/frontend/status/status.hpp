@@ -7,8 +7,8 @@
 
 #include <boost/json/object.hpp>
 
-#include <bookstore/base/metrics.hpp>
 #include <bookstore/cluster/health.hpp>
+#include <bookstore/platform/base/metrics.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/protocol/route.hpp>

@@ -1,12 +1,12 @@
-#include "roles/frontend/watcher.hpp"
+#include "roles/frontend/status/watcher.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "roles/frontend/routes.hpp"

@@ -3,10 +3,10 @@
 /// Gathers the facts for the findings from all processes, and mails the owner (docs/operate/monitor.md).
 #include <deque>
 
-#include <bookstore/findings/alarm.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
 #include "roles/frontend/settings/settings_cache.hpp"
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/status/status.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,10 +1,10 @@
 // The books to reorder, orders to suppliers, and the back office's CSV files.
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
-#include "import/book_csv.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
 #include "roles/frontend/routes.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -2,13 +2,13 @@
 
 #include <charconv>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
-#include "import/book_csv.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
 #include "roles/frontend/routes.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -1,10 +1,10 @@
 // The money in a till, its movements and its closings.
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
-#include "import/book_csv.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

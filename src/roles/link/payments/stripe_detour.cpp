@@ -1,14 +1,14 @@
-#include "roles/link/stripe_detour.hpp"
+#include "roles/link/payments/stripe_detour.hpp"
 
 #include <deque>
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
-#include "roles/link/stripe_link.hpp"
+#include "roles/link/payments/stripe_link.hpp"
 
 namespace bookstore::roles::payments {
 namespace {

@@ -3,9 +3,9 @@
 /// \file
 /// A frontend that cannot connect to Stripe lets another frontend make its calls (docs/design/payments.md).
 
-#include <bookstore/outside/network.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
+#include <bookstore/services/outside/network.hpp>
 
 namespace bookstore::roles::payments {
 

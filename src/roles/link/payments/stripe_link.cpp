@@ -1,8 +1,8 @@
-#include "roles/link/stripe_link.hpp"
+#include "roles/link/payments/stripe_link.hpp"
 
 #include <algorithm>
 
-#include <bookstore/base/mutant.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 #include <bookstore/protocol/settings.hpp>
 
 namespace bookstore::roles::payments {

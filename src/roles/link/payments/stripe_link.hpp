@@ -4,7 +4,7 @@
 /// Brings Stripe's facts into the shop, and the shop's refunds to Stripe. Events, browsers and the order
 /// group's leader all use these steps. Each depends on the state only, so it can be repeated in any order.
 
-#include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/services/outside/stripe_client.hpp>
 
 #include "roles/link/shop_link.hpp"
 

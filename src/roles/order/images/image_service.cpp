@@ -1,4 +1,4 @@
-#include <bookstore/protocol/image_protocol.hpp>
+#include <bookstore/protocol/images.hpp>
 
 #include <bookstore/shop/image_store.hpp>
 

@@ -8,17 +8,17 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/papers/papers.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/settings.hpp>
+#include <bookstore/services/outside/notifications.hpp>
+#include <bookstore/services/papers/papers.hpp>
 #include <bookstore/shop/customers.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/journal_consumer.hpp"
-#include "roles/order/order_reader.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
+#include "roles/order/orders/order_reader.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <prometheus/counter.h>
 
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
-#include "roles/order/journal_consumer.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -1,4 +1,4 @@
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 
 #include <algorithm>
 #include <set>
@@ -9,16 +9,16 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/limit_gauges.hpp>
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/limit_gauges.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/customer_patch.hpp>
-#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customers.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 #include "roles/group/clock_exchange.hpp"
-#include "roles/order/order_reader.hpp"
+#include "roles/order/orders/order_reader.hpp"
 #include "roles/order/services.hpp"
 
 namespace bookstore::roles::order {

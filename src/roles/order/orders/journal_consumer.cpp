@@ -1,11 +1,11 @@
-#include "roles/order/journal_consumer.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
 
 #include <algorithm>
 #include <deque>
 #include <map>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 namespace bookstore::roles::order {
 namespace {

@@ -1,14 +1,14 @@
-#include "roles/order/ledger_cache.hpp"
+#include "roles/order/orders/ledger_cache.hpp"
 
 #include <set>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 
 #include "roles/order/services.hpp"
-#include "roles/order/stock_value.hpp"
-#include "roles/order/tills.hpp"
+#include "roles/order/supply/stock_value.hpp"
+#include "roles/order/tills/tills.hpp"
 
 namespace bookstore::roles::order {
 

@@ -3,8 +3,8 @@
 /// \file
 /// Keeps a LedgerStore up to date with its replica, and answers from it.
 
-#include "roles/order/ledger_store.hpp"
-#include "roles/order/order_reader.hpp"
+#include "roles/order/orders/ledger_store.hpp"
+#include "roles/order/orders/order_reader.hpp"
 #include "roles/order/services.hpp"
 
 namespace bookstore::roles::order {

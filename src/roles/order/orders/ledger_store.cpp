@@ -1,16 +1,16 @@
-#include "roles/order/ledger_store.hpp"
+#include "roles/order/orders/ledger_store.hpp"
 
 #include <filesystem>
 
 #include <boost/icl/interval_set.hpp>
 
-#include <bookstore/base/money.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/money.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "roles/order/journal_reader.hpp"
-#include "roles/order/stock_value.hpp"
-#include "roles/order/tills.hpp"
+#include "roles/order/supply/stock_value.hpp"
+#include "roles/order/tills/tills.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -4,7 +4,7 @@
 /// `ledger.db`: the postings, sums and indexes that follow from an order replica's journal. It is not
 /// replicated, and can be deleted (docs/use/accounts.md).
 
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/platform/base/state_machine.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::order {

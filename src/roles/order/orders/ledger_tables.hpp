@@ -5,11 +5,11 @@
 
 #include <map>
 
-#include <bookstore/base/feature_level.hpp>
-#include <bookstore/base/hash.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/feature_level.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
-#include "storage/sqlite.hpp"
+#include "raft/storage/sqlite.hpp"
 
 namespace bookstore::roles::order {
 

@@ -5,10 +5,10 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/ledger_cache.hpp"
+#include "roles/order/orders/ledger_cache.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/order/order_reader.hpp"
+#include "roles/order/orders/order_reader.hpp"
 
 #include <algorithm>
 #include <map>

@@ -3,7 +3,7 @@
 /// \file
 /// Reads orders with their state at an order replica. An order is its row, advanced by its entries.
 
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 
 #include "roles/order/journal_reader.hpp"
 

@@ -7,13 +7,13 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/log.hpp>
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/outside/notifications.hpp>
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/mutant.hpp>
 #include <bookstore/protocol/protocol.hpp>
-#include <bookstore/replication/protocol.hpp>
-#include <bookstore/replication/replica.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
+#include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
+#include <bookstore/services/outside/notifications.hpp>
 
 namespace bookstore::roles::order {
 

@@ -5,14 +5,14 @@
 #include <map>
 #include <set>
 
-#include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/journal_consumer.hpp"
-#include "roles/order/sweep.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
+#include "roles/order/payments/sweep.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -1,8 +1,8 @@
-#include "roles/order/sweep.hpp"
+#include "roles/order/payments/sweep.hpp"
 
 #include <algorithm>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::roles::payments {
 namespace {

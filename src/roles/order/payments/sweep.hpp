@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "roles/link/stripe_link.hpp"
+#include "roles/link/payments/stripe_link.hpp"
 
 namespace bookstore::roles::payments {
 

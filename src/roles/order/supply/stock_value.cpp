@@ -1,6 +1,6 @@
 // Follows the journal with the value of each book's copies, and with the margins of their sales.
 
-#include "roles/order/stock_value.hpp"
+#include "roles/order/supply/stock_value.hpp"
 
 #include <bookstore/shop/ledger.hpp>
 

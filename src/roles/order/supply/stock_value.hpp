@@ -4,10 +4,10 @@
 /// The value of the stock and the margins, as tables of `ledger.db` that follow from the journal.
 /// docs/use/stock-value.md has the rules. Thread and failures: as for LedgerTables.
 
-#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/protocol/stock_value.hpp>
 #include <bookstore/shop/journal.hpp>
 
-#include "roles/order/ledger_tables.hpp"
+#include "roles/order/orders/ledger_tables.hpp"
 
 namespace bookstore::roles::order {
 

@@ -4,7 +4,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "roles/order/stock_value.hpp"
+#include "roles/order/supply/stock_value.hpp"
 
 namespace bookstore::roles::order {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/order/till_taxes.hpp"
+#include "roles/order/tills/till_taxes.hpp"
 
 namespace bookstore::roles::order {
 namespace {

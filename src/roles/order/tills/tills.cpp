@@ -1,8 +1,8 @@
-#include "roles/order/tills.hpp"
+#include "roles/order/tills/tills.hpp"
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "roles/order/till_taxes.hpp"
+#include "roles/order/tills/till_taxes.hpp"
 
 namespace bookstore::roles::order {
 namespace {

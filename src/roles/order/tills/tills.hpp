@@ -5,10 +5,10 @@
 /// journal. Thread and failures: as for LedgerTables.
 
 #include <bookstore/protocol/sales_figures.hpp>
-#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/protocol/tills.hpp>
 #include <bookstore/shop/ledger.hpp>
 
-#include "roles/order/ledger_tables.hpp"
+#include "roles/order/orders/ledger_tables.hpp"
 
 namespace bookstore::roles::order {
 

@@ -1,8 +1,8 @@
 // Applies discounts and discount codes to the lines of quotes, checkouts and sales
 // (docs/use/schools-and-codes.md).
 
-#include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/text.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 #include "shop/catalog/catalog.hpp"
 

@@ -1,6 +1,6 @@
 // Prices a sale at the counter, and publishes its order. Also enters a till's movements and closings
 // (docs/design/checkout.md).
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 
 namespace bookstore::shop {
 namespace {

@@ -1,6 +1,6 @@
 // The balances of gift cards, and their payments and refunds in orders (docs/use/gift-cards.md).
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 
 namespace bookstore::shop {
 namespace {

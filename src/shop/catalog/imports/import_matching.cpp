@@ -1,11 +1,11 @@
-#include "shop/catalog/import_matching.hpp"
+#include "shop/catalog/imports/import_matching.hpp"
 
 #include <algorithm>
 #include <map>
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {

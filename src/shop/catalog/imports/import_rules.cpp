@@ -7,10 +7,10 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "shop/catalog/book_edits.hpp"
-#include "shop/catalog/import_matching.hpp"
+#include "shop/catalog/imports/import_matching.hpp"
 #include "shop/former/former.hpp"
 
 namespace bookstore::shop {

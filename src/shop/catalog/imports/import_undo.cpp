@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 #include "shop/catalog/book_edits.hpp"
 

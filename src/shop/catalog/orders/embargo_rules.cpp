@@ -1,9 +1,9 @@
 // A book must not leave the shop before its day of publication. The lines of each open order record that
 // day, and are updated when it changes or arrives (docs/design/checkout.md).
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 
 namespace bookstore::shop {
 namespace {

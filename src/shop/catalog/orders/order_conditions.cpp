@@ -1,6 +1,6 @@
 // The actions that an order's state allows (docs/design/checkout.md).
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 
 namespace bookstore::shop {
 

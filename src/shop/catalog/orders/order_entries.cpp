@@ -1,6 +1,6 @@
 // Completes and publishes the entries and papers of a decision about an order (docs/design/checkout.md).
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 #include "shop/former/former.hpp"
 
 namespace bookstore::shop {

@@ -1,8 +1,8 @@
 // The decisions about an order's payments, adjustments, refunds, disputes and tax (docs/design/checkout.md).
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 #include "shop/former/former.hpp"
 
 namespace bookstore::shop {

@@ -5,7 +5,7 @@
 
 #include <boost/algorithm/string/split.hpp>
 
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 #include "shop/former/former.hpp"
 
 namespace bookstore::shop {

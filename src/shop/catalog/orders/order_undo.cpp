@@ -1,7 +1,7 @@
 // The staff's steps that an order remembers, and their undoing (docs/design/checkout.md).
 
 #include "shop/catalog/book_edits.hpp"
-#include "shop/catalog/order_decision.hpp"
+#include "shop/catalog/orders/order_decision.hpp"
 #include "shop/money/arithmetic.hpp"
 
 namespace bookstore::shop {

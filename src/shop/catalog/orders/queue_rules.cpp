@@ -1,7 +1,7 @@
 // Copies that are ordered before they arrive, the queue of each book, and shortfalls
 // (docs/design/checkout.md).
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 #include "shop/catalog/catalog.hpp"
 #include "shop/money/arithmetic.hpp"

@@ -1,6 +1,6 @@
 // Orders and returns to suppliers, purchase prices, and the copies that are on order (docs/design/books.md).
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
 #include "shop/catalog/catalog.hpp"
 

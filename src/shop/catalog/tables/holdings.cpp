@@ -2,9 +2,9 @@
 
 #include <stdexcept>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/time_zone.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/platform/record/codec.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "shop/money/arithmetic.hpp"

@@ -5,8 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <bit>
 
-#include <bookstore/base/hash.hpp>
-#include <bookstore/record/codec.hpp>
+#include <bookstore/platform/base/hash.hpp>
+#include <bookstore/platform/record/codec.hpp>
 
 namespace bookstore::shop {
 namespace {

@@ -14,8 +14,8 @@
 
 #include <boost/unordered/unordered_flat_set.hpp>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::shop {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include <bookstore/base/error.hpp>
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/error.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::shop {
 namespace {

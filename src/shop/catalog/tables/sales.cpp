@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <bookstore/base/hash.hpp>
+#include <bookstore/platform/base/hash.hpp>
 
 namespace bookstore::shop {
 namespace {

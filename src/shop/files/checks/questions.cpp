@@ -1,7 +1,7 @@
 // The notes and the questions about the columns of a table or an object.
 #include <algorithm>
 
-#include "import/tables/table.hpp"
+#include "shop/files/tables/table.hpp"
 
 namespace bookstore::shop::files {
 namespace {

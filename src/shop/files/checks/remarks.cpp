@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include "import/columns/columns.hpp"
+#include "shop/files/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {

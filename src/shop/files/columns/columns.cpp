@@ -1,10 +1,10 @@
 // Chooses a table's columns for the file's purpose.
-#include "import/columns/columns.hpp"
+#include "shop/files/columns/columns.hpp"
 
 #include <algorithm>
 #include <ranges>
 
-#include "import/later_fields.hpp"
+#include "shop/files/later_fields.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -5,7 +5,7 @@
 /// adds what the shop pays.
 #include <set>
 
-#include "import/raw_book.hpp"
+#include "shop/files/raw_book.hpp"
 
 namespace bookstore::shop::files {
 

@@ -3,8 +3,8 @@
 #include <ranges>
 #include <unordered_map>
 
-#include "import/columns/columns.hpp"
-#include "import/later_fields.hpp"
+#include "shop/files/columns/columns.hpp"
+#include "shop/files/later_fields.hpp"
 
 namespace bookstore::shop::files {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "import/columns/columns.hpp"
+#include "shop/files/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -1,10 +1,10 @@
-#include "import/rows/number_format.hpp"
+#include "shop/files/rows/number_format.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "import/rows/text_records.hpp"
+#include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,11 +1,11 @@
-#include "import/rows/plain_text.hpp"
+#include "shop/files/rows/plain_text.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include "import/cells.hpp"
-#include "import/columns/columns.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {

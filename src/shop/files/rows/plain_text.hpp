@@ -2,7 +2,7 @@
 /// \file
 /// Makes a table of a text without separators: columns that blanks align, or a letter that lists books.
 
-#include "import/rows/text_records.hpp"
+#include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,4 +1,4 @@
-#include "import/rows/text_records.hpp"
+#include "shop/files/rows/text_records.hpp"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 
 #include <unicode/unistr.h>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -12,7 +12,7 @@
 
 #include <unicode/ucnv.h>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 namespace bookstore::shop::files {
 

@@ -1,4 +1,4 @@
-#include "import/rows/workbook.hpp"
+#include "shop/files/rows/workbook.hpp"
 
 #include <zip.h>
 
@@ -12,7 +12,7 @@
 
 #include <unicode/unistr.h>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 namespace {

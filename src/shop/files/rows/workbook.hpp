@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "import/rows/number_format.hpp"
-#include "import/rows/text_records.hpp"
-#include "import/rows/xml_reader.hpp"
+#include "shop/files/rows/number_format.hpp"
+#include "shop/files/rows/text_records.hpp"
+#include "shop/files/rows/xml_reader.hpp"
 
 struct zip;
 

@@ -1,12 +1,12 @@
-#include "import/rows/xml_reader.hpp"
+#include "shop/files/rows/xml_reader.hpp"
 
 #include <expat.h>
 
 #include <algorithm>
 #include <new>
 
-#include "import/cells.hpp"
-#include "import/values/html_text.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 

@@ -11,7 +11,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 struct XML_ParserStruct;
 

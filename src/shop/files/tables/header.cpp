@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "import/tables/table.hpp"
+#include "shop/files/tables/table.hpp"
 
 namespace bookstore::shop::files {
 namespace {

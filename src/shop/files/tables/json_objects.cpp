@@ -5,7 +5,7 @@
 
 #include <boost/json/basic_parser_impl.hpp>
 
-#include "import/tables/table.hpp"
+#include "shop/files/tables/table.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -4,12 +4,12 @@
 #include <deque>
 #include <unordered_map>
 
-#include <bookstore/base/limits.hpp>
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/limits.hpp>
+#include <bookstore/platform/base/text.hpp>
 
-#include "import/cells.hpp"
-#include "import/tables/onix_supply.hpp"
-#include "import/values/html_text.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/tables/onix_supply.hpp"
+#include "shop/files/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -1,11 +1,11 @@
 // Numbers in quotes are codes of EDItEUR's code lists.
-#include "import/tables/onix_supply.hpp"
+#include "shop/files/tables/onix_supply.hpp"
 
 #include <algorithm>
 #include <set>
 #include <tuple>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "import/raw_book.hpp"
-#include "import/rows/xml_reader.hpp"
+#include "shop/files/raw_book.hpp"
+#include "shop/files/rows/xml_reader.hpp"
 
 namespace bookstore::shop::files {
 

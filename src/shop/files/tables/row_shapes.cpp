@@ -1,7 +1,7 @@
 // Tells headers, totals, headings and damaged rows from the rows of books.
 #include <algorithm>
 
-#include "import/tables/table.hpp"
+#include "shop/files/tables/table.hpp"
 
 namespace bookstore::shop::files {
 

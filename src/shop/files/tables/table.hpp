@@ -3,7 +3,7 @@
 /// A table's header (header.cpp), and the shapes of the rows below it that are no books (row_shapes.cpp).
 #include <deque>
 
-#include "import/columns/columns.hpp"
+#include "shop/files/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 

@@ -3,10 +3,10 @@
 #include <array>
 #include <valarray>
 
-#include "import/rows/plain_text.hpp"
-#include "import/rows/workbook.hpp"
-#include "import/tables/table.hpp"
-#include "import/values/exports.hpp"
+#include "shop/files/rows/plain_text.hpp"
+#include "shop/files/rows/workbook.hpp"
+#include "shop/files/tables/table.hpp"
+#include "shop/files/values/exports.hpp"
 
 namespace bookstore::shop::files {
 namespace {

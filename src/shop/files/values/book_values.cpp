@@ -1,10 +1,10 @@
-#include "import/values/book_values.hpp"
+#include "shop/files/values/book_values.hpp"
 
 #include <algorithm>
 
-#include <bookstore/base/money.hpp>
+#include <bookstore/platform/base/money.hpp>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 namespace {

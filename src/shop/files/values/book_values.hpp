@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "import/cells.hpp"
-#include "import/raw_book.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/raw_book.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,11 +1,11 @@
-#include "import/values/exports.hpp"
+#include "shop/files/values/exports.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include "import/book_csv.hpp"
-#include "import/cells.hpp"
-#include "import/values/html_text.hpp"
+#include "shop/files/book_csv.hpp"
+#include "shop/files/cells.hpp"
+#include "shop/files/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

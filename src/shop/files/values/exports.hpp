@@ -5,7 +5,7 @@
 
 #include <unordered_map>
 
-#include "import/columns/columns.hpp"
+#include "shop/files/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 

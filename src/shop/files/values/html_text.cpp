@@ -1,4 +1,4 @@
-#include "import/values/html_text.hpp"
+#include "shop/files/values/html_text.hpp"
 
 #include <libxml/HTMLparser.h>
 
@@ -7,7 +7,7 @@
 
 #include <unicode/unistr.h>
 
-#include "import/cells.hpp"
+#include "shop/files/cells.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -1,5 +1,5 @@
 /** Everything that the back office says. Its texts are large, so English is a script of its own like the other languages. */
-import type english from '../../../papers/languages/en.json';
+import type english from '../../../services/papers/languages/en.json';
 import {Texts, load_texts} from '../../common/language';
 import {locale} from '../../common/settings';
 

@@ -2,7 +2,7 @@
 /// Books that are here before their day of publication. The shop's time starts on 31 January 2026.
 #include <boost/algorithm/string/replace.hpp>
 
-#include <bookstore/base/time_zone.hpp>
+#include <bookstore/platform/base/time_zone.hpp>
 
 #include "unit/api/counter.hpp"
 

@@ -1,6 +1,6 @@
 /// \file
 /// Tax on top of the price, tax by region and postal code, and the tax of plain purchases.
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/api/counter.hpp"
 

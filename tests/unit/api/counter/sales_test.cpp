@@ -1,6 +1,6 @@
 /// \file
 /// Sales at the counter: prices, tenders, goods, voids, and returns by line.
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 
 #include "unit/api/counter.hpp"
 

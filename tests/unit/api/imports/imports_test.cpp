@@ -4,8 +4,8 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/import/catalog_file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
+#include <bookstore/shop/files/catalog_file.hpp>
 
 #include "unit/api/samples.hpp"
 

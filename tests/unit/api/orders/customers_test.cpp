@@ -1,5 +1,5 @@
 /// \file
-/// Corrections and erasure of personal data. tests/system/erasure_test.py searches the files.
+/// Corrections and erasure of personal data. tests/system/orders/erasure_test.py searches the files.
 #include <catch2/catch.hpp>
 
 #include "unit/api/counter.hpp"

@@ -4,9 +4,9 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
-#include "ctl/shop/export_ledger.hpp"
+#include "bookstorectl/orders/export_ledger.hpp"
 #include "unit/api/counter.hpp"
 #include "unit/cluster/config_fixture.hpp"
 

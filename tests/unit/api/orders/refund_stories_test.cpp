@@ -1,9 +1,9 @@
 /// \file
 /// Random payments, returns and refunds of one order.
-#include <bookstore/base/random.hpp>
-#include <bookstore/record/json_reader.hpp>
+#include <bookstore/platform/base/random.hpp>
+#include <bookstore/platform/record/json_reader.hpp>
 
-#include "ctl/admin/audit_journal.hpp"
+#include "bookstorectl/admin/audit_journal.hpp"
 #include "unit/api/accountant.hpp"
 
 namespace bookstore::api::refund_stories_test {

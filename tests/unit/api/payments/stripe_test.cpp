@@ -2,7 +2,7 @@
 /// Payments, refunds and disputes with the stand-in for Stripe.
 #include <catch2/catch.hpp>
 
-#include <bookstore/outside/stripe.hpp>
+#include <bookstore/services/outside/stripe.hpp>
 
 #include "unit/api/samples.hpp"
 

@@ -4,7 +4,7 @@
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 #include "unit/api/samples.hpp"
 

@@ -1,6 +1,6 @@
 /// \file
 /// Tills and gift cards: the examples of the manual, and the limits.
-#include "roles/order/tills.hpp"
+#include "roles/order/tills/tills.hpp"
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::till_test {

@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/limits.hpp>
+#include <bookstore/platform/base/limits.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/shop/book.hpp>
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 

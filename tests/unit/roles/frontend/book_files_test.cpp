@@ -1,5 +1,6 @@
-// POST /v1/book-files: its limits, and its thread. tests/system/public_office_test.py checks the answers.
-#include "roles/frontend/books/book_files.hpp"
+// POST /v1/book-files: its limits, and its thread. tests/system/staff/public_office_test.py checks the
+// answers.
+#include "roles/frontend/imports/book_files.hpp"
 
 #include <chrono>
 #include <map>

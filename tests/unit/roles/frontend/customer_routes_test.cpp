@@ -1,5 +1,5 @@
-#include <bookstore/protocol/checkout_protocol.hpp>
-#include <bookstore/replication/protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
+#include <bookstore/raft/replication/protocol.hpp>
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 

@@ -2,7 +2,7 @@
 #include <boost/json/serialize.hpp>
 #include <catch2/catch.hpp>
 
-#include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/status/event_feed.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
 
 namespace event_feed_test {

@@ -1,4 +1,4 @@
-#include "roles/frontend/books/image_metadata.hpp"
+#include "roles/frontend/images/image_metadata.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -2,7 +2,7 @@
 
 #include <bookstore/protocol/cache.hpp>
 
-#include "roles/frontend/books/leased_cache.hpp"
+#include "roles/frontend/leased_cache.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
 
 namespace leased_cache_test {

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/text.hpp>
+#include <bookstore/platform/base/text.hpp>
 
 namespace bookstore::roles::frontend::owners_style_test {
 

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "roles/frontend/orders/purchase_batcher.hpp"
+#include "roles/frontend/purchase_batcher.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
 
 namespace purchase_batcher_test {

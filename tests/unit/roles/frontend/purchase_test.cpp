@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 

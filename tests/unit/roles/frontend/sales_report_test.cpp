@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/base/random.hpp>
+#include <bookstore/platform/base/random.hpp>
 #include <bookstore/protocol/route.hpp>
 #include <bookstore/shop/journal.hpp>
 

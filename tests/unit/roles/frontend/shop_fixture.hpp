@@ -11,9 +11,9 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/http/router.hpp>
-#include <bookstore/net/loop.hpp>
-#include <bookstore/net/promise.hpp>
+#include <bookstore/platform/http/router.hpp>
+#include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/protocol/settings.hpp>

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "roles/catalog/pause_clock.hpp"
+#include "roles/catalog/checkout/pause_clock.hpp"
 #include "roles/group/clock_exchange.hpp"
 #include "support/virtual_scheduler.hpp"
 

@@ -1,4 +1,4 @@
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "support/catch_result.hpp"

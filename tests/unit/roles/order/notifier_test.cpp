@@ -3,12 +3,12 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <bookstore/net/promise.hpp>
-#include <bookstore/outside/notifications.hpp>
-#include <bookstore/outside/stand_in.hpp>
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/platform/net/promise.hpp>
+#include <bookstore/protocol/checkout.hpp>
+#include <bookstore/services/outside/notifications.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
-#include "roles/order/journal_consumer.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
 #include "support/catch_result.hpp"
 
 namespace bookstore::roles::notifier_test {

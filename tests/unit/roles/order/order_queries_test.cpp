@@ -1,6 +1,6 @@
 #include <bookstore/protocol/order_queries.hpp>
 
-#include "roles/order/ledger_store.hpp"
+#include "roles/order/orders/ledger_store.hpp"
 #include "support/catch_result.hpp"
 #include "unit/roles/shop_cluster.hpp"
 

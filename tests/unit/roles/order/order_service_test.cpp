@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/net/loop.hpp>
+#include <bookstore/platform/net/loop.hpp>
 #include <bookstore/shop/book.hpp>
 #include <bookstore/shop/order_state.hpp>
 

@@ -2,11 +2,11 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/outside/stand_in.hpp>
+#include <bookstore/services/outside/stand_in.hpp>
 
-#include "roles/frontend/orders/cashier.hpp"
-#include "roles/order/journal_consumer.hpp"
-#include "roles/order/sweep.hpp"
+#include "roles/frontend/payments/cashier.hpp"
+#include "roles/order/orders/journal_consumer.hpp"
+#include "roles/order/payments/sweep.hpp"
 
 namespace bookstore::roles::payments::payments_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/catalog/book_search.hpp"
+#include "roles/catalog/search/book_search.hpp"
 
 #include <algorithm>
 #include <random>

@@ -1,4 +1,4 @@
-#include <bookstore/storage/text_index.hpp>
+#include "roles/catalog/search/text_index.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "storage/vocabulary.hpp"
+#include "roles/catalog/search/vocabulary.hpp"
 
 #include <set>
 #include <string>
