@@ -3,6 +3,8 @@
 /// \file
 /// The answers to the commands of commands.hpp. Alternatives of the variants are only ever appended.
 
+#include <algorithm>
+#include <utility>
 #include <variant>
 
 #include <bookstore/shop/journal.hpp>
@@ -362,7 +364,7 @@ struct CustomerNeeded {
 };
 /// A refusal that concerns a reservation, a payment or an order. Nothing changed.
 struct Refused {
-    /// Stored with remembered outcomes, so values are only appended.
+    /// Stored with remembered outcomes, so values are only appended. src/shop/refusals.cpp has their texts.
     enum class Reason : std::uint8_t {
         unknown,
         not_open,
@@ -426,10 +428,14 @@ struct Refused {
         refused_before,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u,
-                          10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u,
-                          12u, 12u, 12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u,
-                          13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 15u, 15u, 15u};
+        constexpr std::pair<Reason, unsigned> first_of_level[] = {
+            {Reason::unknown, 8},        {Reason::no_checkout, 10},          {Reason::above_price, 11},
+            {Reason::waiting_limit, 12}, {Reason::discount_above_price, 13}, {Reason::on_order_changed, 14},
+            {Reason::card_code, 15}};
+        std::array<unsigned, std::to_underlying(Reason::refused_before) + 1> levels{};
+        for (const auto& [first, level] : first_of_level)
+            std::fill(levels.begin() + std::to_underlying(first), levels.end(), level);
+        return levels;
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
