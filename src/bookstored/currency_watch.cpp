@@ -4,7 +4,7 @@
 
 #include <bookstore/platform/base/log.hpp>
 #include <bookstore/platform/net/loop.hpp>
-#include <bookstore/protocol/methods.hpp>
+#include <bookstore/protocol/gift_cards.hpp>
 #include <bookstore/raft/consensus/types.hpp>
 #include <bookstore/raft/replication/packed_strings.hpp>
 #include <bookstore/shop/catalog_state.hpp>

@@ -11,6 +11,7 @@
 
 #include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/checkout.hpp>
+#include <bookstore/protocol/gift_cards.hpp>
 #include <bookstore/protocol/images.hpp>
 #include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/joint_payment.hpp>
@@ -20,6 +21,7 @@
 #include <bookstore/protocol/staff_json.hpp>
 #include <bookstore/protocol/stock_value.hpp>
 #include <bookstore/protocol/supply.hpp>
+#include <bookstore/protocol/tills.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/checkout/checkout_json.hpp"

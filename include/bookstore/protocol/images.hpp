@@ -3,7 +3,7 @@
 /// \file
 /// The messages and JSON shapes for images. They need level 10, and all calls can be repeated.
 
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {
 
@@ -52,4 +52,13 @@ struct RemovedImages {
 };
 
 } // namespace json
+
+namespace method {
+/// Takes shop::StoreImage or shop::RemoveImages.
+inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
+/// Takes a hash. Answers the file, or no bytes if there is none.
+inline constexpr Method<std::string, std::string> read_image{0x2081, Callee::orders};
+inline constexpr Method<ListImages, ImageList> list_images{0x2082, Callee::orders};
+} // namespace method
+
 } // namespace bookstore::roles

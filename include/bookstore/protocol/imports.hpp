@@ -3,7 +3,7 @@
 /// \file
 /// Requests to the catalog's leader that list imports or undo one. They need level 10.
 
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {
 
@@ -28,5 +28,12 @@ struct FoundDescriptions {
     std::vector<std::string> texts; ///< one for each version; empty: a recovery has lost it
     static constexpr auto fields() { return list(&FoundDescriptions::texts); }
 };
+
+namespace method {
+/// Takes the encoded command shop::ImportBooks.
+inline constexpr Method<std::string, shop::CatalogOutcome> preview_import{0x1006, Callee::catalog};
+inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
+inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
+} // namespace method
 
 } // namespace bookstore::roles

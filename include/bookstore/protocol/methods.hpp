@@ -1,17 +1,13 @@
 #pragma once
 
 /// \file
-/// The calls between roles: one table gives each method its number, its callee and its types. Replicas of one
-/// group have methods of their own (bookstore/raft/replication/protocol.hpp), and so has the directory.
+/// The calls between roles. Each method has a number, a callee and two types. Those of the original system
+/// and of checkouts are here, and each other feature declares its own. So do the replicas of a group
+/// (bookstore/raft/replication/protocol.hpp) and the directory.
 
 #include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/protocol/images.hpp>
-#include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/protocol/stock_value.hpp>
-#include <bookstore/protocol/supply.hpp>
-#include <bookstore/protocol/tills.hpp>
 
 namespace bookstore::roles {
 
@@ -123,6 +119,7 @@ struct StripeAnswer {
 using Encoded = std::vector<std::string>;
 
 /// Every call can be repeated. The previous release answers protocol_error to a method that it lacks.
+/// Before you choose a number, search this folder for it.
 namespace method {
 inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
 // Releases up to 0.5.0 have 0x1001.
@@ -131,8 +128,6 @@ inline constexpr Method<Invalidation, InvalidationAnswer> invalidate{0x1003, Cal
 /// One-way, from the catalog's leader to a frontend: NewLeader.
 inline constexpr rpc::Method new_leader{0x1004};
 inline constexpr Method<FetchJournal, FetchJournalAnswer> fetch_journal{0x1005, Callee::catalog};
-/// Takes the encoded command shop::ImportBooks.
-inline constexpr Method<std::string, shop::CatalogOutcome> preview_import{0x1006, Callee::catalog};
 inline constexpr Method<FindReservations, FoundReservations> find_reservations{0x1007, Callee::catalog};
 /// Answers shop::Quoted or a refusal.
 inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
@@ -142,12 +137,8 @@ inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_paymen
 inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
 /// Answers shop::Quoted or a refusal.
 inline constexpr Method<shop::SellAtCounter, shop::CatalogOutcome> quote_sale{0x100b, Callee::catalog};
-inline constexpr Method<FindSupplies, ReorderPage> find_supplies{0x100c, Callee::catalog};
-inline constexpr Method<FindCards, CardPage> find_cards{0x100d, Callee::catalog};
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
-inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
-inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
 /// Answers the JSON of the next books after this id, listed or not, with their descriptions.
 inline constexpr Method<shop::ItemId, std::string> export_books{0x1032, Callee::catalog};
 inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
@@ -174,19 +165,6 @@ inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orde
 /// Takes a customer's id.
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
 inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
-// These six answer nothing while `ledger.db` catches up; the caller asks again.
-inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a, Callee::orders};
-inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
-    0x206b, Callee::orders};
-inline constexpr Method<NoRequest, std::optional<Suppliers>> read_suppliers{0x206c, Callee::orders};
-inline constexpr Method<ReadTills, std::optional<Tills>> read_tills{0x2070, Callee::orders};
-inline constexpr Method<ReadClosings, std::optional<ClosingPage>> read_closings{0x2071, Callee::orders};
-inline constexpr Method<ReadCard, std::optional<CardHistory>> read_card{0x2072, Callee::orders};
-/// Takes shop::StoreImage or shop::RemoveImages.
-inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
-/// Takes a hash. Answers the file, or no bytes if there is none.
-inline constexpr Method<std::string, std::string> read_image{0x2081, Callee::orders};
-inline constexpr Method<ListImages, ImageList> list_images{0x2082, Callee::orders};
 
 // directory.hpp has 0x3000; the transport has 0x3020, and 0x3040 to 0x3042.
 inline constexpr Method<NoRequest, ClockReading> read_clock{0x3010, Callee::process};

@@ -4,11 +4,9 @@
 /// The messages and documents about the value of the stock, margins, and returns to suppliers. They need
 /// level 14 (docs/use/stock-value.md).
 
-#include <bookstore/shop/checkout.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {
-
-using record::field, record::list;
 
 /// Values and their sums stop at this amount, which JSON readers still represent exactly.
 inline constexpr std::int64_t value_max = (std::int64_t{1} << 53) - 1;
@@ -212,5 +210,13 @@ struct Suppliers {
     std::vector<std::string> names;
     static constexpr auto fields() { return list(field("suppliers", &Suppliers::names)); }
 };
+
+namespace method {
+// Order servers answer nothing while `ledger.db` catches up; the caller asks again.
+inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a, Callee::orders};
+inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
+    0x206b, Callee::orders};
+inline constexpr Method<NoRequest, std::optional<Suppliers>> read_suppliers{0x206c, Callee::orders};
+} // namespace method
 
 } // namespace bookstore::roles

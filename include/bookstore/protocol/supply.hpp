@@ -3,7 +3,7 @@
 /// \file
 /// The messages and documents about reordering. They need level 13.
 
-#include <bookstore/shop/book.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {
 
@@ -67,5 +67,9 @@ struct ReorderPage {
                             record::field("next", &ReorderPage::next));
     }
 };
+
+namespace method {
+inline constexpr Method<FindSupplies, ReorderPage> find_supplies{0x100c, Callee::catalog};
+} // namespace method
 
 } // namespace bookstore::roles

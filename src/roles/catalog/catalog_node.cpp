@@ -15,11 +15,11 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/catalog/checkout/reservation_service.hpp"
-#include "roles/catalog/imports/import_service.hpp"
 #include "roles/catalog/invalidation_barrier.hpp"
 #include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
+#include "roles/catalog/services.hpp"
 #include "roles/group/backup_source.hpp"
 #include "roles/group/debug_log.hpp"
 #include "roles/group/group_member.hpp"
@@ -166,7 +166,8 @@ void CatalogNode::start() {
                           std::ref(replica_)));
     serve(context_.transport, method::fetch_journal,
           std::bind_front(&catalog::JournalSource::answer, &journal_));
-    catalog::serve_imports(context_.transport, replica_);
+    for (auto* serve_feature : {catalog::serve_imports, catalog::serve_gift_cards, catalog::serve_supply})
+        serve_feature(context_.transport, replica_);
     if (serving_)
         serve(context_.transport, method::query,
               std::bind_front(&catalog::QueryService::answer, &serving_->queries));

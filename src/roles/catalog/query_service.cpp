@@ -292,37 +292,6 @@ FoundPages find_pages(const ReadPages& wanted, const shop::CatalogState& state) 
     return found;
 }
 
-ReorderPage find_supplies(const FindSupplies& wanted, const shop::CatalogState& state) {
-    ReorderPage page;
-    const Books books = state.all(wanted.after, wanted.all ? wanted.limit + 1 : FindSupplies::examined_max);
-    for (const shop::StoredBook* stored : books) {
-        const std::int64_t stock = stored->on_sale();
-        const std::int64_t suggested =
-            std::max<std::int64_t>(stored->waiting + stored->minimum - stock - stored->on_order, 0);
-        const bool is_sold_out =
-            stock == 0 && !stored->untracked && std::ranges::binary_search(wanted.sold, stored->id);
-        if (!wanted.all && suggested == 0 && stored->on_order == 0 && !is_sold_out) continue;
-        if (page.books.size() == wanted.limit) {
-            page.next = page.books.back().item;
-            return page;
-        }
-        const shop::Book book = stored->book();
-        page.books.push_back({{book.supplier, book.minimum, book.on_order, book.purchase_price},
-                              book.id,
-                              book.title,
-                              book.isbn,
-                              book.sku,
-                              edition_label(book),
-                              stock,
-                              book.waiting,
-                              suggested,
-                              0,
-                              book.change_number});
-    }
-    if (books.size() == FindSupplies::examined_max) page.next = books.back()->id;
-    return page;
-}
-
 UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogState& state) {
     UsedImages used;
     // Also finds an image behind the shop's own address.

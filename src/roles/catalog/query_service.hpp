@@ -10,7 +10,6 @@
 #include <bookstore/platform/http/message.hpp>
 #include <bookstore/platform/http/request_scheduler.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/protocol/supply.hpp>
 
 #include "roles/catalog/search/book_index.hpp"
 #include "roles/group/group_member.hpp"
@@ -26,7 +25,6 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
                                        std::string_view description = {});
 
 FoundPages find_pages(const ReadPages& wanted, const shop::CatalogState& state);
-ReorderPage find_supplies(const FindSupplies& wanted, const shop::CatalogState& state);
 UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogState& state);
 
 /// Executes queries in slices of the loop's time, because a search may take milliseconds: overloaded when too

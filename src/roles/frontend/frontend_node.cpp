@@ -32,7 +32,13 @@ namespace bookstore::roles {
 
 namespace frontend {
 extern const std::string_view openapi_json; ///< docs/openapi.json; see CMakeLists.txt
-}
+
+/// Each adds the routes of the file with its name, which is in the folder of its feature.
+using AddRoutes = void(Routes& routes, const RouteContext& context);
+AddRoutes book_routes, import_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
+    order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,
+    counter_routes, supply_routes, value_routes, lookup_routes, till_routes, gift_card_routes, debt_routes;
+} // namespace frontend
 
 namespace {
 
@@ -140,12 +146,13 @@ std::vector<http::Route> FrontendNode::routes() {
     Routes routes(context_.scheduler, std::bind_front(&ShopLevels::require, &selector_.levels),
                   [this] { return selector_.time_for_distance(); });
     purchase_routes(routes);
-    for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
-                           order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,
-                           mail_routes, image_routes, page_routes, sale_routes, supply_routes, value_routes,
-                           lookup_routes, till_routes, gift_card_routes, debt_routes})
+    original_routes(routes, routes_, monitor_, cache_);
+    for (AddRoutes* add :
+         {book_routes,       import_routes,   reservation_routes, checkout_routes,  order_change_routes,
+          order_list_routes, customer_routes, settings_routes,    staff_routes,     paper_routes,
+          mail_routes,       image_routes,    page_routes,        counter_routes,   supply_routes,
+          value_routes,      lookup_routes,   till_routes,        gift_card_routes, debt_routes})
         add(routes, routes_);
-    original_routes(routes, monitor_, cache_);
     pages_.add_routes(routes);
     web_routes(routes, context_, settings_);
     routes.of(journal_)(get, "/v1/journal", {administrator}, &JournalHandler::answer);

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The groups of a frontend's routes, their context, and the rules on who may do what.
+/// The context of a frontend's routes, and the rules on who may do what.
 
 #include <bookstore/services/papers/papers.hpp>
 
@@ -27,11 +27,9 @@ struct RouteContext {
     mutable WrongCodes wrong_codes = {};
 };
 
-/// Each adds the routes of the file with its name.
-using AddRoutes = void(Routes& routes, const RouteContext& context);
-AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
-    order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,
-    sale_routes, supply_routes, value_routes, lookup_routes, till_routes, gift_card_routes, debt_routes;
+/// The references outlive the routes.
+void original_routes(Routes& routes, const RouteContext& context, cluster::HealthMonitor& monitor,
+                     LeasedCache& cache);
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 

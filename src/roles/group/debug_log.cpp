@@ -1,6 +1,8 @@
 #include "roles/group/debug_log.hpp"
 
 #include <bookstore/platform/base/log.hpp>
+#include <bookstore/protocol/images.hpp>
+#include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {

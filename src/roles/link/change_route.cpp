@@ -2,6 +2,7 @@
 
 #include <bookstore/platform/net/loop.hpp>
 #include <bookstore/platform/net/promise.hpp>
+#include <bookstore/protocol/imports.hpp>
 
 namespace bookstore::roles {
 namespace {

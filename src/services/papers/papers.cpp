@@ -9,6 +9,8 @@
 
 #include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/platform/record/json.hpp>
+#include <bookstore/protocol/stock_value.hpp>
+#include <bookstore/protocol/tills.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 #include "services/papers/markdown.hpp"

@@ -1,6 +1,7 @@
 // The bytes of every message of ce5ceac between the roles.
 #include "support/pinned_bytes.hpp"
 
+#include <bookstore/protocol/images.hpp>
 #include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles::pinned_bytes_test {

@@ -7,10 +7,14 @@
 #include <span>
 
 #include <bookstore/protocol/checkout.hpp>
-#include <bookstore/protocol/tills.hpp>
 #include <bookstore/services/outside/notifications.hpp>
 #include <bookstore/services/papers/renderer.hpp>
 #include <bookstore/shop/settings.hpp>
+
+namespace bookstore::roles {
+struct SupplierReturn;
+struct TillClosing;
+} // namespace bookstore::roles
 
 namespace bookstore::papers {
 

@@ -4,7 +4,7 @@
 
 #include <bookstore/platform/base/mutant.hpp>
 
-#include "roles/catalog/query_service.hpp"
+#include "roles/catalog/leader_reads.hpp"
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -44,8 +44,6 @@ void ReservationService::start() {
     serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
     serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
     serve(transport, method::quote_sale, std::bind_front(&ReservationService::quote_sale, this));
-    serve(transport, method::find_cards, std::bind_front(&ReservationService::find_cards, this));
-    serve(transport, method::find_supplies, std::bind_front(&ReservationService::find_supplies, this));
     serve(transport, method::try_checkouts, std::bind_front(&ReservationService::try_checkouts, this));
     serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
     task_.start();
@@ -58,17 +56,9 @@ void ReservationService::stop() {
     cards_held_.Set(0);
 }
 
-awaitable<base::result<std::uint64_t>> ReservationService::confirm_leadership(base::TimePoint deadline) {
-    if (!replica_.leading()) co_return base::Errc::not_leader;
-    const auto reached = co_await replica_.read_barrier(deadline);
-    if (reached && (replica_.state().may_be_outdated() || !replica_.status().contents_whole))
-        co_return base::Errc::not_ready;
-    co_return reached;
-}
-
 awaitable<base::result<FoundReservations>> ReservationService::find(FindReservations wanted,
                                                                     base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
+    CO_CHECK(co_await confirm_leadership(replica_, deadline));
     const shop::CatalogState& state = replica_.state();
     FoundReservations found;
     if (wanted.id == shop::EntryNumber{} && wanted.key.empty())
@@ -85,14 +75,14 @@ awaitable<base::result<FoundReservations>> ReservationService::find(FindReservat
 
 awaitable<base::result<FoundStrayPayments>> ReservationService::find_payments(FindStrayPayments wanted,
                                                                               base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
+    CO_CHECK(co_await confirm_leadership(replica_, deadline));
     FoundStrayPayments found{replica_.state().stray_payments(wanted.after, FindStrayPayments::count_max)};
     co_return found;
 }
 
 awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteRequest wanted,
                                                                         base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
+    CO_CHECK(co_await confirm_leadership(replica_, deadline));
     const shop::Settings* saved = replica_.state().settings();
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
@@ -108,31 +98,8 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
 
 Call<shop::CatalogOutcome> ReservationService::quote_sale(shop::SellAtCounter sale,
                                                           base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
+    CO_CHECK(co_await confirm_leadership(replica_, deadline));
     co_return replica_.state().quote(sale);
-}
-
-Call<CardPage> ReservationService::find_cards(FindCards wanted, base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
-    const shop::CatalogState& state = replica_.state();
-    CardPage page;
-    if (!wanted.code.empty()) {
-        if (const auto card = state.find_card(wanted.code)) page.gift_cards.push_back(*card);
-        co_return page;
-    }
-    page = {state.gift_cards(wanted.after, wanted.last4, wanted.limit + 1), state.outstanding()};
-    if (page.gift_cards.size() > wanted.limit) {
-        page.gift_cards.pop_back();
-        page.next = page.gift_cards.back().card;
-    }
-    co_return page;
-}
-
-Call<ReorderPage> ReservationService::find_supplies(FindSupplies wanted, base::TimePoint deadline) {
-    if (wanted.limit == 0 || wanted.limit > base::limits::page_books_max)
-        co_return base::Errc::invalid_argument;
-    CO_CHECK(co_await confirm_leadership(deadline));
-    co_return catalog::find_supplies(wanted, replica_.state());
 }
 
 /// Confirms no leadership. After a wrong answer the log refuses the checkout, as it does when another
@@ -152,7 +119,7 @@ Call<Encoded> ReservationService::try_checkouts(Encoded commands, base::TimePoin
 }
 
 Call<Overdue> ReservationService::find_overdue(NoRequest, base::TimePoint deadline) {
-    CO_CHECK(co_await confirm_leadership(deadline));
+    CO_CHECK(co_await confirm_leadership(replica_, deadline));
     has_deadlines_ = true; // a shop that has given up its checkout still erases customers
     co_return find_due().overdue;
 }
@@ -226,7 +193,7 @@ bool ReservationService::has_due_work() {
 
 awaitable<void> ReservationService::expire() {
     // A new leader may not have applied its predecessor's last note yet.
-    const auto reached = co_await confirm_leadership(context_.scheduler.now() + expiry_time);
+    const auto reached = co_await confirm_leadership(replica_, context_.scheduler.now() + expiry_time);
     Due found = reached ? find_due() : Due{};
     std::vector<shop::CatalogCommand>& due = found.expiries;
     if (found.note) {

@@ -23,8 +23,6 @@ public:
     void stop();
 
 private:
-    /// Completes when reads of the state are linearizable.
-    boost::asio::awaitable<base::result<std::uint64_t>> confirm_leadership(base::TimePoint deadline);
     boost::asio::awaitable<base::result<FoundReservations>> find(FindReservations wanted,
                                                                  base::TimePoint deadline);
     boost::asio::awaitable<base::result<FoundStrayPayments>> find_payments(FindStrayPayments wanted,
@@ -34,8 +32,6 @@ private:
 
     Call<Encoded> try_checkouts(Encoded commands, base::TimePoint);
     Call<shop::CatalogOutcome> quote_sale(shop::SellAtCounter sale, base::TimePoint deadline);
-    Call<CardPage> find_cards(FindCards wanted, base::TimePoint deadline);
-    Call<ReorderPage> find_supplies(FindSupplies wanted, base::TimePoint deadline);
     Call<Overdue> find_overdue(NoRequest, base::TimePoint deadline);
 
     struct Due {

@@ -1,4 +1,4 @@
-#include "roles/catalog/imports/import_service.hpp"
+// The leader's answers about imports: previews, the list, and the descriptions that imports have replaced.
 
 #include <algorithm>
 #include <functional>
@@ -7,6 +7,8 @@
 
 #include <bookstore/protocol/imports.hpp>
 #include <bookstore/protocol/json.hpp>
+
+#include "roles/catalog/services.hpp"
 
 namespace bookstore::roles::catalog {
 namespace {

@@ -3,6 +3,7 @@
 #include <bookstore/platform/base/feature_level.hpp>
 #include <bookstore/platform/base/log.hpp>
 #include <bookstore/platform/net/loop.hpp>
+#include <bookstore/protocol/images.hpp>
 #include <bookstore/services/outside/network.hpp>
 
 #include "roles/frontend/books/book_data.hpp"

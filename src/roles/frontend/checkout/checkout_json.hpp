@@ -4,8 +4,8 @@
 /// The JSON documents of reservations and checkouts in docs/openapi.json.
 
 #include <bookstore/platform/base/text.hpp>
+#include <bookstore/protocol/gift_cards.hpp>
 #include <bookstore/protocol/order_actions.hpp>
-#include <bookstore/protocol/tills.hpp>
 
 namespace bookstore::roles::json {
 

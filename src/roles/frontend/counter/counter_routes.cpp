@@ -117,7 +117,7 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
 
 } // namespace
 
-void sale_routes(Routes& routes, const RouteContext& context) {
+void counter_routes(Routes& routes, const RouteContext& context) {
     routes.of(context)(http::Verb::post, "/v1/sales",
                        {http::Access::administrator, shop::SellAtCounter::feature_level}, &sell_at_counter);
 }

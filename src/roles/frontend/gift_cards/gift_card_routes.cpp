@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/case_conv.hpp>
 
 #include <bookstore/platform/http/client_address.hpp>
+#include <bookstore/protocol/gift_cards.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"

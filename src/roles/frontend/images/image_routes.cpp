@@ -5,6 +5,7 @@
 
 #include <bookstore/platform/base/feature_level.hpp>
 #include <bookstore/platform/base/hash.hpp>
+#include <bookstore/protocol/images.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/images/image_metadata.hpp"

@@ -1,7 +1,6 @@
 #pragma once
 /// \file
-/// Reports of a frontend about itself and its replicas: metrics, GET /v1/status, and the original surface's
-/// requests about replicas.
+/// Reports of a frontend about itself and its replicas: metrics, and GET /v1/status.
 #include <array>
 #include <string>
 
@@ -58,8 +57,5 @@ boost::json::object status_of(const NodeContext& context, const cluster::HealthM
                               const LeasedCache& cache, const FrontendMetrics& metrics,
                               const EventFeed& events, const Readiness& readiness,
                               const SettingsCache& settings);
-
-/// Adds /getcatalog, /getorder, /crashed and /invalidate. The references outlive the routes.
-void original_routes(Routes& routes, cluster::HealthMonitor& monitor, LeasedCache& cache);
 
 } // namespace bookstore::roles::frontend

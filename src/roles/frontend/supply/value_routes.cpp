@@ -5,6 +5,7 @@
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/platform/net/loop.hpp>
+#include <bookstore/protocol/stock_value.hpp>
 
 #include "roles/frontend/orders/sales_report.hpp"
 #include "roles/frontend/routes.hpp"

@@ -2,6 +2,7 @@
 
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/protocol/tills.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
 #include "shop/files/book_csv.hpp"

@@ -7,8 +7,6 @@
 #include <bookstore/platform/net/promise.hpp>
 
 #include "roles/order/services.hpp"
-#include "roles/order/supply/stock_value.hpp"
-#include "roles/order/tills/tills.hpp"
 
 namespace bookstore::roles::order {
 
@@ -101,42 +99,6 @@ Call<InvoicePage> LedgerCache::invoices(ReadInvoices wanted, base::TimePoint dea
         invoice.billing = customer.value_or(shop::Customer()).billing.unboxed();
     }
     co_return std::move(*page);
-}
-
-template <typename Answer>
-Call<std::optional<Answer>> LedgerCache::read_tables(std::function<Answer(LedgerTables&)> read,
-                                                     base::TimePoint deadline) {
-    CO_CHECK(co_await context_.journal.catch_up(deadline));
-    const auto answer = std::make_shared<std::optional<Answer>>();
-    const Job job = [answer, read](LedgerStore& store) { *answer = read(store.tables()); };
-    const auto asked = co_await ask(job, deadline);
-    if (!asked && asked.error() != Errc::timed_out) co_return asked.error();
-    co_return std::move(*answer);
-}
-
-Call<std::optional<ValuePage>> LedgerCache::values(ReadValues wanted, base::TimePoint deadline) {
-    return read_tables<ValuePage>(std::bind_front(&read_values, std::move(wanted)), deadline);
-}
-
-Call<std::optional<SupplierReturn>> LedgerCache::supplier_return(shop::EntryNumber entry,
-                                                                 base::TimePoint deadline) {
-    return read_tables<SupplierReturn>(std::bind_front(&read_supplier_return, entry), deadline);
-}
-
-Call<std::optional<Suppliers>> LedgerCache::suppliers(NoRequest, base::TimePoint deadline) {
-    return read_tables<Suppliers>(&read_suppliers, deadline);
-}
-
-Call<std::optional<Tills>> LedgerCache::tills(ReadTills wanted, base::TimePoint deadline) {
-    return read_tables<Tills>(std::bind_front(&read_tills, std::move(wanted)), deadline);
-}
-
-Call<std::optional<ClosingPage>> LedgerCache::closings(ReadClosings wanted, base::TimePoint deadline) {
-    return read_tables<ClosingPage>(std::bind_front(&read_closings, std::move(wanted)), deadline);
-}
-
-Call<std::optional<CardHistory>> LedgerCache::card(ReadCard wanted, base::TimePoint deadline) {
-    return read_tables<CardHistory>(std::bind_front(&read_card, wanted), deadline);
 }
 
 Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index, shop::OrderNumber after,

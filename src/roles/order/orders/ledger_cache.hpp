@@ -22,13 +22,14 @@ public:
     Call<SalesPage> sales(ReadSales wanted, base::TimePoint deadline);
     Call<LedgerPage> ledger(ReadLedger wanted, base::TimePoint deadline);
     Call<InvoicePage> invoices(ReadInvoices wanted, base::TimePoint deadline);
-    // These six answer nothing while the store is still catching up.
-    Call<std::optional<ValuePage>> values(ReadValues wanted, base::TimePoint deadline);
-    Call<std::optional<SupplierReturn>> supplier_return(shop::EntryNumber entry, base::TimePoint deadline);
-    Call<std::optional<Suppliers>> suppliers(NoRequest, base::TimePoint deadline);
-    Call<std::optional<Tills>> tills(ReadTills wanted, base::TimePoint deadline);
-    Call<std::optional<ClosingPage>> closings(ReadClosings wanted, base::TimePoint deadline);
-    Call<std::optional<CardHistory>> card(ReadCard wanted, base::TimePoint deadline);
+    /// Serves `method` with `read(request, tables)`, which runs on the worker. The answer is nothing while
+    /// the store is still catching up.
+    template <typename Request, typename Answer>
+    void serve_from_tables(Method<Request, std::optional<Answer>> method, auto read) {
+        serve(context_.node.transport, method, [this, read](Request wanted, base::TimePoint deadline) {
+            return read_tables<Answer>(std::bind_front(read, std::move(wanted)), deadline);
+        });
+    }
     /// As LedgerStore::orders(), with all that this replica has applied.
     Call<std::vector<shop::OrderNumber>> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                                 bool falling, base::TimePoint deadline);
@@ -42,7 +43,14 @@ private:
     Call<void> ask(Job job, base::TimePoint deadline);
     template <typename Answer>
     Call<std::optional<Answer>> read_tables(std::function<Answer(LedgerTables&)> read,
-                                            base::TimePoint deadline);
+                                            base::TimePoint deadline) {
+        CO_CHECK(co_await context_.journal.catch_up(deadline));
+        const auto answer = std::make_shared<std::optional<Answer>>();
+        const Job job = [answer, read](LedgerStore& store) { *answer = read(store.tables()); };
+        const auto asked = co_await ask(job, deadline);
+        if (!asked && asked.error() != base::Errc::timed_out) co_return asked.error();
+        co_return std::move(*answer);
+    }
     void start_round();
     /// One round: reaches the position that the replica has at its start.
     Call<void> catch_up();
@@ -65,5 +73,10 @@ private:
     base::TimePoint paused_until_{}; ///< after a failure
     std::unique_ptr<base::Timer> timer_;
 };
+
+// The features that have tables in `ledger.db`. Each is in the folder of its name.
+void serve_supply(LedgerCache& ledger);
+void serve_tills(LedgerCache& ledger);
+void serve_gift_cards(LedgerCache& ledger);
 
 } // namespace bookstore::roles::order

@@ -8,6 +8,7 @@
 #include <bookstore/platform/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
 
+#include "roles/order/gift_cards/gift_card_tables.hpp"
 #include "roles/order/journal_reader.hpp"
 #include "roles/order/supply/stock_value.hpp"
 #include "roles/order/tills/tills.hpp"
@@ -137,6 +138,7 @@ public:
         database.execute("open", ledger_schema);
         database.execute("open", value_schema);
         database.execute("open", till_schema);
+        database.execute("open", gift_card_schema);
     }
 
     void post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row);

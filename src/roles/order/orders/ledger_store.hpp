@@ -47,7 +47,7 @@ public:
     LedgerPage ledger(const ReadLedger& wanted);
     /// Without their recipients.
     InvoicePage invoices(const ReadInvoices& wanted);
-    /// For the functions of stock_value.hpp and tills.hpp.
+    /// For the features that have tables of their own.
     LedgerTables& tables();
 
     void close();

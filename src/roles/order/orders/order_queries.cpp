@@ -44,13 +44,9 @@ public:
         serve(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
         serve(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
         serve(transport, method::read_invoices, std::bind_front(&LedgerCache::invoices, &ledger_));
-        serve(transport, method::read_values, std::bind_front(&LedgerCache::values, &ledger_));
-        serve(transport, method::read_supplier_return,
-              std::bind_front(&LedgerCache::supplier_return, &ledger_));
-        serve(transport, method::read_suppliers, std::bind_front(&LedgerCache::suppliers, &ledger_));
-        serve(transport, method::read_tills, std::bind_front(&LedgerCache::tills, &ledger_));
-        serve(transport, method::read_closings, std::bind_front(&LedgerCache::closings, &ledger_));
-        serve(transport, method::read_card, std::bind_front(&LedgerCache::card, &ledger_));
+        serve_supply(ledger_);
+        serve_tills(ledger_);
+        serve_gift_cards(ledger_);
         ledger_.start();
     }
     void stop() override { ledger_.stop(); }

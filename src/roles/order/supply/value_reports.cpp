@@ -4,6 +4,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "roles/order/orders/ledger_cache.hpp"
 #include "roles/order/supply/stock_value.hpp"
 
 namespace bookstore::roles::order {
@@ -118,6 +119,13 @@ Suppliers read_suppliers(LedgerTables& tables) {
              Suppliers::count_max)
         .each([&](const auto& row) { found.names.emplace_back(row.text(0)); });
     return found;
+}
+
+void serve_supply(LedgerCache& ledger) {
+    ledger.serve_from_tables(method::read_values, &read_values);
+    ledger.serve_from_tables(method::read_supplier_return, &read_supplier_return);
+    ledger.serve_from_tables(method::read_suppliers,
+                             [](NoRequest, LedgerTables& tables) { return read_suppliers(tables); });
 }
 
 } // namespace bookstore::roles::order

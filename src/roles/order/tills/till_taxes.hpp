@@ -3,6 +3,7 @@
 /// \file
 /// Decides how much of an order's tax counts at the tills (docs/use/till.md). Pure.
 
+#include <bookstore/protocol/stock_value.hpp>
 #include <bookstore/protocol/tills.hpp>
 #include <bookstore/shop/ledger.hpp>
 

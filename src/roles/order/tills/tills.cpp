@@ -2,6 +2,8 @@
 
 #include <bookstore/platform/base/text.hpp>
 
+#include "roles/order/gift_cards/gift_card_tables.hpp"
+#include "roles/order/orders/ledger_cache.hpp"
 #include "roles/order/tills/till_taxes.hpp"
 
 namespace bookstore::roles::order {
@@ -172,36 +174,6 @@ void note_gap(LedgerTables& tables) {
     }
 }
 
-// ---- Gift cards ----
-
-/// Returns the change of the balances. It differs from the entry's amounts where the journal has a gap.
-std::int64_t move_cards(LedgerTables& tables, const shop::Entry& entry, const shop::CardChange& change) {
-    std::int64_t sum = 0;
-    for (const shop::CardMovement& moved : change.without_hashes()) {
-        const auto known = tables.find<shop::GiftCard>("SELECT value FROM cards WHERE card = ?", moved.card);
-        const std::int64_t amount = moved.balance - known.value_or(shop::GiftCard()).balance;
-        sum += amount;
-        tables
-            .sql("REPLACE INTO cards VALUES(?, ?)", moved.card,
-                 sealed(static_cast<const shop::GiftCard&>(moved)))
-            .run();
-        if (amount == 0 && entry.type == entry_type::gift_card_opened) continue;
-        const CardEvent event{entry.number,  entry.at,    entry.type,   amount,
-                              moved.balance, entry.order, entry.reason, entry.by};
-        tables.sql("INSERT INTO card_events VALUES(?, ?, ?)", moved.card, entry.number, sealed(event)).run();
-    }
-    return sum;
-}
-
-/// Adds the order's number to the movement by which its checkout has debited the card.
-void name_order(LedgerTables& tables, const shop::Entry& placed, shop::CardNumber card) {
-    auto event = tables.find<CardEvent>("SELECT value FROM card_events WHERE card = ? AND entry = ?", card,
-                                        placed.reservation);
-    if (!event) return;
-    event->order = placed.order;
-    tables.sql("REPLACE INTO card_events VALUES(?, ?, ?)", card, placed.reservation, sealed(*event)).run();
-}
-
 } // namespace
 
 void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::OrderView& before,
@@ -255,18 +227,6 @@ std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& 
     return without_zeros({{"equity:opening", moved}, {"liabilities:gift-cards", -moved}});
 }
 
-std::vector<SalesPart> card_sales(const shop::Entry& entry, const std::string& currency) {
-    std::vector<SalesPart> parts;
-    if (!entry.gift_cards) return parts;
-    for (const shop::Payment& payment : entry.gift_cards->payments) {
-        SalesPart part{.item = gift_cards_item, .method = payment.method, .currency = currency};
-        (entry.type == entry_type::gift_card_paid_out ? part.figures.refunds : part.figures.takings) =
-            (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0);
-        parts.push_back(std::move(part));
-    }
-    return parts;
-}
-
 Tills read_tills(const ReadTills& wanted, LedgerTables& tables) {
     Tills found{{till_meant(tables, wanted.name.empty() ? std::string(shop::TillFacts::main) : wanted.name)}};
     if (!wanted.name.empty()) return found;
@@ -306,19 +266,9 @@ ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables) {
     return page;
 }
 
-CardHistory read_card(const ReadCard& wanted, LedgerTables& tables) {
-    CardHistory found{tables.find<shop::GiftCard>("SELECT value FROM cards WHERE card = ?", wanted.card)
-                          .value_or(shop::GiftCard())};
-    tables
-        .sql("SELECT value FROM card_events WHERE card = ? AND entry > ? ORDER BY entry LIMIT ?", wanted.card,
-             wanted.after, CardHistory::movements_max + 1)
-        .each([&](const auto& row) {
-            if (found.movements.size() < CardHistory::movements_max)
-                found.movements.push_back(unsealed<CardEvent>(row.text(0)));
-            else
-                found.next = found.movements.back().entry;
-        });
-    return found;
+void serve_tills(LedgerCache& ledger) {
+    ledger.serve_from_tables(method::read_tills, &read_tills);
+    ledger.serve_from_tables(method::read_closings, &read_closings);
 }
 
 } // namespace bookstore::roles::order

@@ -1,10 +1,9 @@
 #pragma once
 
 /// \file
-/// The money in each till and the movements of each gift card, as tables of `ledger.db` that follow from the
-/// journal. Thread and failures: as for LedgerTables.
+/// The money in each till, as tables of `ledger.db` that follow from the journal.
+/// Thread and failures: as for LedgerTables.
 
-#include <bookstore/protocol/sales_figures.hpp>
 #include <bookstore/protocol/tills.hpp>
 #include <bookstore/shop/ledger.hpp>
 
@@ -20,8 +19,6 @@ inline constexpr const char* till_schema = R"(
     CREATE TABLE IF NOT EXISTS restores(entry INTEGER PRIMARY KEY);
     CREATE TABLE IF NOT EXISTS closings(entry INTEGER PRIMARY KEY, name, closing, value, UNIQUE(name, closing));
     CREATE TABLE IF NOT EXISTS till_shares(number INTEGER PRIMARY KEY, value);
-    CREATE TABLE IF NOT EXISTS cards(card INTEGER PRIMARY KEY, value);
-    CREATE TABLE IF NOT EXISTS card_events(card, entry, value, PRIMARY KEY(card, entry)) WITHOUT ROWID;
     COMMIT)";
 
 // Each entry of the journal goes to one of these two, in order.
@@ -32,13 +29,7 @@ void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
 /// and gift cards.
 std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& entry);
 
-/// The item of a SalesPart that has money for gift cards. Only the report by gift cards shows such a part.
-inline constexpr shop::ItemId gift_cards_item{UINT64_MAX - 1};
-/// The entry's money for sold gift cards as takings, and for those that are paid out as refunds.
-std::vector<SalesPart> card_sales(const shop::Entry& entry, const std::string& currency);
-
 Tills read_tills(const ReadTills& wanted, LedgerTables& tables);
 ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables);
-CardHistory read_card(const ReadCard& wanted, LedgerTables& tables);
 
 } // namespace bookstore::roles::order

@@ -1,0 +1,33 @@
+// The leader's answers about gift cards.
+
+#include <bookstore/protocol/gift_cards.hpp>
+
+#include "roles/catalog/leader_reads.hpp"
+#include "roles/catalog/services.hpp"
+
+namespace bookstore::roles::catalog {
+namespace {
+
+Call<CardPage> find_cards(CatalogReplica& replica, FindCards wanted, base::TimePoint deadline) {
+    CO_CHECK(co_await confirm_leadership(replica, deadline));
+    const shop::CatalogState& state = replica.state();
+    CardPage page;
+    if (!wanted.code.empty()) {
+        if (const auto card = state.find_card(wanted.code)) page.gift_cards.push_back(*card);
+        co_return page;
+    }
+    page = {state.gift_cards(wanted.after, wanted.last4, wanted.limit + 1), state.outstanding()};
+    if (page.gift_cards.size() > wanted.limit) {
+        page.gift_cards.pop_back();
+        page.next = page.gift_cards.back().card;
+    }
+    co_return page;
+}
+
+} // namespace
+
+void serve_gift_cards(rpc::Transport& transport, CatalogReplica& replica) {
+    serve(transport, method::find_cards, std::bind_front(&find_cards, std::ref(replica)));
+}
+
+} // namespace bookstore::roles::catalog
