@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The commands of bookstorectl and their context. Each command has a file of its own; the tables
+/// The commands of bookstorectl and their context. A command is in the folder of its feature; the tables
 /// are in run.cpp and lab/commands.cpp.
 #include <cstddef>
 #include <exception>
@@ -133,7 +133,6 @@ struct Command {
     boost::asio::awaitable<int> (*run)(Context& context);
 };
 
-// Each in its own file.
 extern const Command search_command, lookup_command, buy_command, order_command, restock_command,
     price_command, status_command, audit_command, member_command, verify_command, import_command,
     recover_command, backup_command, restore_command, init_command, host_command, doctor_command,
