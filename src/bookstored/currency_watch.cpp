@@ -4,10 +4,12 @@
 
 #include <bookstore/platform/base/log.hpp>
 #include <bookstore/platform/net/loop.hpp>
-#include <bookstore/protocol/gift_cards.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/raft/consensus/types.hpp>
 #include <bookstore/raft/replication/packed_strings.hpp>
 #include <bookstore/shop/catalog_state.hpp>
+
+#include "roles/catalog/services.hpp"
 
 namespace bookstore::server {
 namespace {
@@ -88,18 +90,18 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
     const std::vector<net::Endpoint> catalogs = context_.directory->of(cluster::Role::catalog);
     const base::TimePoint deadline = context_.scheduler.now() + answer_time;
     const roles::FetchJournal head;
-    const roles::FindCards any_card{.limit = 1}; // a sale of only gift cards has no order number
     for (std::size_t asked = 0; asked < catalogs.size() && !is_stored_; ++asked) {
         if (const net::Endpoint& catalog = catalogs[leader_ % catalogs.size()];
             !cluster::is_retired(catalog)) {
             const auto answer = co_await roles::call_process(context_.transport, catalog,
                                                              roles::method::fetch_journal, head, deadline);
             if (answer && answer->last_order != shop::OrderNumber{}) store();
+            // A sale of only gift cards has no order number.
             if (answer && !is_stored_ && answer->journal.head.number != no_cards_at_) {
-                const auto cards = co_await roles::call_process(
-                    context_.transport, catalog, roles::method::find_cards, any_card, deadline);
-                if (cards && cards->gift_cards.empty()) no_cards_at_ = answer->journal.head.number;
-                if (cards && !cards->gift_cards.empty()) store();
+                const auto has_cards =
+                    co_await roles::catalog::has_gift_cards(context_.transport, catalog, deadline);
+                if (has_cards && !*has_cards) no_cards_at_ = answer->journal.head.number;
+                if (has_cards && *has_cards) store();
             }
             if (answer) break;
         }

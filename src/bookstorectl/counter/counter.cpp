@@ -3,7 +3,7 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/platform/base/limits.hpp>
-#include <bookstore/protocol/gift_cards.hpp>
+#include <bookstore/protocol/counter.hpp>
 
 #include "bookstorectl/books/books.hpp"
 #include "bookstorectl/orders/orders.hpp"

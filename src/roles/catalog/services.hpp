@@ -11,4 +11,7 @@ namespace bookstore::roles::catalog {
 using ServeFeature = void(rpc::Transport& transport, CatalogReplica& replica);
 ServeFeature serve_imports, serve_gift_cards, serve_supply;
 
+/// Asks the catalog replica at `leader`, once.
+Call<bool> has_gift_cards(rpc::Transport& transport, net::Endpoint leader, base::TimePoint deadline);
+
 } // namespace bookstore::roles::catalog

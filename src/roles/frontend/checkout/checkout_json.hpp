@@ -4,7 +4,7 @@
 /// The JSON documents of reservations and checkouts in docs/openapi.json.
 
 #include <bookstore/platform/base/text.hpp>
-#include <bookstore/protocol/gift_cards.hpp>
+#include <bookstore/protocol/counter.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
 namespace bookstore::roles::json {
