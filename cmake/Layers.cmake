@@ -5,7 +5,7 @@
 # NEEDS are the layers whose headers it may include. Each call also appends a line "<name> <path> <needs>" to
 # layers.txt in the build folder, which tests/checks/check-layers reads.
 # PRECOMPILES names a file in cmake/pch, which the layers above reuse.
-# In a layer that BOOKSTORE_SMALL_UNITS matches, each folder of sources is a translation unit of its own.
+# Each folder of sources that BOOKSTORE_APART matches is a translation unit of its own, so that its edits compile little.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
@@ -74,14 +74,15 @@ function(bookstore_layer name)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
 
-  if(BOOKSTORE_SMALL_UNITS AND name MATCHES "${BOOKSTORE_SMALL_UNITS}" AND NOT BOOKSTORE_JOIN)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-    foreach(source ${sources})
-      cmake_path(GET source PARENT_PATH folder)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source ${sources})
+    cmake_path(GET source PARENT_PATH folder)
+    set(group joined)
+    if(BOOKSTORE_APART AND folder MATCHES "^(${BOOKSTORE_APART})$")
       string(MAKE_C_IDENTIFIER ${folder} group)
-      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
-    endforeach()
-  endif()
+    endif()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
 
   if(BOOKSTORE_JOIN)
     return()

@@ -46,7 +46,7 @@ endif()
 
 # A clean build is faster this way, a build after a small change is slower.
 option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
-set(BOOKSTORE_SMALL_UNITS "" CACHE STRING "A pattern of the layers that are compiled folder by folder")
+set(BOOKSTORE_APART "" CACHE STRING "A pattern of the folders that are not joined with others (cmake/Layers.cmake)")
 option(BOOKSTORE_JOIN "Join the layers into a few translation units (cmake/Layers.cmake)" OFF)
 set(BOOKSTORE_FILE_BY_FILE "" CACHE STRING "Layers that are compiled file by file, even with BOOKSTORE_UNITY")
 
@@ -65,12 +65,12 @@ endif()
 
 add_library(bookstore_options INTERFACE)
 # Off for users and packages: a newer compiler or library may warn about correct code.
-option(BOOKSTORE_WERROR "Treat warnings as errors" OFF)
+option(BOOKSTORE_WERROR "Look for warnings, and treat them as errors" OFF)
 if(BOOKSTORE_WERROR)
   target_compile_options(bookstore_options INTERFACE -Werror)
 endif()
 
-if(BOOKSTORE_WERROR OR CMAKE_BUILD_TYPE STREQUAL Debug)
+if(BOOKSTORE_WERROR)
   target_compile_options(bookstore_options INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
     -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference

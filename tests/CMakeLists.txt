@@ -71,6 +71,7 @@ function(bookstore_tests name)
   set_tests_properties(${tests} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
 endfunction()
 
+option(BOOKSTORE_UNIT_TESTS "Build the unit tests unless targets are named" ON)
 add_custom_target(unit_tests) # what scripts/test -L unit builds
 set(roles_tests_need server)
 set(api_tests_need server ctl)
@@ -83,6 +84,9 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
   endif()
   bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit ${${layer}_tests_options})
   add_dependencies(unit_tests unit_${layer})
+  if(NOT BOOKSTORE_UNIT_TESTS)
+    set_target_properties(unit_${layer} PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
   if(layer STREQUAL "net") # the layers' precompiled headers have another optimisation level
     target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch/asio.hpp <catch2/catch.hpp>)
   elseif(layer IN_LIST asio_layers)

@@ -86,6 +86,13 @@ class NewCode(unittest.TestCase):
         self.write({'untracked.py': ''})
         self.assertEqual(['still new.py', 'untracked.py'], self.check('--list', status=0).splitlines())
 
+    def test_only_the_changed_files(self):
+        self.write({'edited.py': '', 'unchanged.py': ''})
+        self.commit()
+        self.write({'edited.py': 'pass\n', 'untracked.py': '', 'src/old.cpp': ''})
+        self.assertEqual(['edited.py', 'untracked.py'],
+                         self.check('--changed-since=HEAD', '--list', status=0).splitlines())
+
     def test_a_shallow_clone_and_an_archive_are_told_what_they_lack(self):
         self.write({'new.py': ''})
         self.commit()
@@ -343,12 +350,14 @@ class Stages(unittest.TestCase):
             file.write_text((TOP / name).read_text() if name.endswith(('/run', '.sh')) else self.STAND_IN)
             file.chmod(0o755)
         (self.top / '.gitignore').write_text('/build/\n/calls\n')
+        (self.top / '.ci/conditions').write_text('passed HEAD\ntest a tool\ntest b other */raft/*\n')
         subprocess.run(['git', 'init'], cwd=self.top, check=True, capture_output=True)
 
     def run_ci(self, *arguments, failing='^$', status):
         """The result of each stage, and the calls."""
         (self.top / 'calls').write_text('')
-        environment = {name: value for name, value in os.environ.items() if name != 'SHOP_TOP'}
+        environment = {name: value for name, value in os.environ.items()
+                       if name not in ('SHOP_TOP', 'BOOKSTORE_EVERYTHING')}
         done = subprocess.run([self.top / '.ci/run', *arguments], capture_output=True, text=True, timeout=TIMEOUT_S,
                               env={**environment, 'FAILING': failing, 'HOME': str(self.top)})
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
@@ -404,6 +413,16 @@ class Stages(unittest.TestCase):
     def test_setup_fails_if_either_installer_fails(self):
         for installer in ('setup', 'micromamba'):
             self.assertEqual({'setup': 'FAILED'}, self.run_ci('setup', failing=installer, status=1)[0])
+
+    def test_some_tests_wait_for_a_change_of_their_paths(self):
+        full = 'test --full -LE unit|scenario|quick'
+        self.assertIn(full, self.run_ci('full', status=0)[1], 'all run if the commit is unknown')
+        subprocess.run('git add --all && git -c user.name=Test -c user.email=test@example.invalid commit -m Change',
+                       shell=True, cwd=self.top, check=True, capture_output=True)
+        self.assertIn(full + ' -E ^(system_a_test|system_b_test)$', self.run_ci('full', status=0)[1])
+        (self.top / 'src/raft').mkdir(parents=True)
+        (self.top / 'src/raft/log.cpp').write_text('')
+        self.assertIn(full + ' -E ^(system_a_test)$', self.run_ci('full', status=0)[1])
 
     def test_named_stages(self):
         self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
