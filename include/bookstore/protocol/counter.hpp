@@ -21,7 +21,7 @@ struct SoldCard : GivenCode {
     static constexpr auto fields() {
         return GivenCode::fields() +
                list(field("amount", &SoldCard::amount, {.min = 1, .max = shop::amount_max}),
-                    field("new", &SoldCard::is_new, may_be_absent));
+                    field("new", &SoldCard::is_new, {.optional = true}));
     }
 };
 

@@ -23,6 +23,8 @@ using record::decode;
 using record::field;
 using record::list;
 
+inline constexpr record::Rules may_be_absent{.optional = true};
+
 /// First method numbers of the two groups' own messages.
 inline constexpr std::uint16_t catalog_group_methods = 0x0100;
 inline constexpr std::uint16_t order_group_methods = 0x0200;

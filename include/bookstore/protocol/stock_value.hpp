@@ -82,8 +82,6 @@ struct ValuePage {
 
 // ---- Documents ----
 
-inline constexpr record::Rules may_be_absent{.optional = true};
-
 struct StockRow {
     shop::ItemId item{};
     std::string title, isbn, topic, supplier;

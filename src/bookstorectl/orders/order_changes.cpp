@@ -2,6 +2,7 @@
 
 #include "bookstorectl/orders/order_changes.hpp"
 
+#include <bookstore/platform/base/limits.hpp>
 #include <bookstore/platform/base/money.hpp>
 
 namespace bookstore::ctl {
@@ -189,6 +190,19 @@ boost::json::object option_members(const Options& options) {
 awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
     const http::Response response = co_await fetch(context.shop, order_path(context));
     co_return parse<roles::ShownOrder>(response);
+}
+
+std::int64_t parse_line_number(const std::string& text) {
+    return parse_integer("line", text, 1, shop::line_rules.max);
+}
+
+boost::json::object wanted_line(const std::string& text, bool by_line) {
+    const std::size_t sign = text.find_first_of(":x");
+    const auto quantity_max = static_cast<std::int64_t>(base::limits::quantity_max);
+    const std::int64_t quantity =
+        sign == std::string::npos ? 1 : parse_integer("quantity", text.substr(sign + 1), 1, quantity_max);
+    if (by_line) return {{"line", parse_line_number(text.substr(0, sign))}, {"quantity", quantity}};
+    return {{"item", number(parse_item(text.substr(0, sign)))}, {"quantity", quantity}};
 }
 
 std::int64_t parse_money(const std::string& option, const std::string& text, int decimals) {

@@ -28,5 +28,8 @@ boost::asio::awaitable<int> change_and_print(Context& context, http::ClientReque
 /// The members of a body that options give as they are.
 boost::json::object option_members(const Options& options);
 boost::asio::awaitable<roles::ShownOrder> fetch_shown_order(Context& context);
+std::int64_t parse_line_number(const std::string& text);
+/// "3", "3:2", or "3x2" as `buy` takes it. `by_line`: 3 is no item, but a line of the order.
+boost::json::object wanted_line(const std::string& text, bool by_line = false);
 
 } // namespace bookstore::ctl

@@ -14,20 +14,6 @@ namespace {
 
 using boost::asio::awaitable;
 
-std::int64_t parse_line_number(const std::string& text) {
-    return parse_integer("line", text, 1, shop::line_rules.max);
-}
-
-/// "3", "3:2", or "3x2" as `buy` takes it. `by_line`: 3 is no item, but a line of the order.
-boost::json::object wanted_line(const std::string& text, bool by_line = false) {
-    const std::size_t sign = text.find_first_of(":x");
-    const auto quantity_max = static_cast<std::int64_t>(base::limits::quantity_max);
-    const std::int64_t quantity =
-        sign == std::string::npos ? 1 : parse_integer("quantity", text.substr(sign + 1), 1, quantity_max);
-    if (by_line) return {{"line", parse_line_number(text.substr(0, sign))}, {"quantity", quantity}};
-    return {{"item", number(parse_item(text.substr(0, sign)))}, {"quantity", quantity}};
-}
-
 /// Adds `sign` times the amount in `option`, if it is given, to `body`. It is in the order's currency.
 awaitable<int> send_with_money(Context& context, http::ClientRequest request, boost::json::object body,
                                std::string option, int sign = 1) {
