@@ -98,10 +98,10 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
             if (answer && answer->last_order != shop::OrderNumber{}) store();
             // A sale of only gift cards has no order number.
             if (answer && !is_stored_ && answer->journal.head.number != no_cards_at_) {
-                const auto has_cards =
-                    co_await roles::catalog::has_gift_cards(context_.transport, catalog, deadline);
-                if (has_cards && !*has_cards) no_cards_at_ = answer->journal.head.number;
-                if (has_cards && *has_cards) store();
+                const auto card =
+                    co_await roles::catalog::first_gift_card(context_.transport, catalog, deadline);
+                if (card && *card == shop::CardNumber{}) no_cards_at_ = answer->journal.head.number;
+                if (card && *card != shop::CardNumber{}) store();
             }
             if (answer) break;
         }

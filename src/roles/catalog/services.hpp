@@ -11,7 +11,8 @@ namespace bookstore::roles::catalog {
 using ServeFeature = void(rpc::Transport& transport, CatalogReplica& replica);
 ServeFeature serve_imports, serve_gift_cards, serve_supply;
 
-/// Asks the catalog replica at `leader`, once.
-Call<bool> has_gift_cards(rpc::Transport& transport, net::Endpoint leader, base::TimePoint deadline);
+/// Asks the catalog replica at `leader`, once. 0: the shop has no gift card.
+Call<shop::CardNumber> first_gift_card(rpc::Transport& transport, net::Endpoint leader,
+                                       base::TimePoint deadline);
 
 } // namespace bookstore::roles::catalog

@@ -30,10 +30,11 @@ void serve_gift_cards(rpc::Transport& transport, CatalogReplica& replica) {
     serve(transport, method::find_cards, std::bind_front(&find_cards, std::ref(replica)));
 }
 
-Call<bool> has_gift_cards(rpc::Transport& transport, net::Endpoint leader, base::TimePoint deadline) {
+Call<shop::CardNumber> first_gift_card(rpc::Transport& transport, net::Endpoint leader,
+                                       base::TimePoint deadline) {
     const FindCards any_card{.limit = 1};
     CO_TRY(page, co_await call_process(transport, std::move(leader), method::find_cards, any_card, deadline));
-    co_return !page.gift_cards.empty();
+    co_return page.gift_cards.empty() ? shop::CardNumber{} : page.gift_cards.front().card;
 }
 
 } // namespace bookstore::roles::catalog
