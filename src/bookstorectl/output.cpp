@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <format>
 
 #include <unicode/uchar.h>
 
@@ -156,9 +157,7 @@ std::string amount(std::int64_t smallest_units, int decimals) {
 }
 
 std::string milliseconds(base::Duration duration, int decimals) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.*f", decimals, static_cast<double>(duration.count()) / 1e6);
-    return text;
+    return std::format("{:.{}f}", static_cast<double>(duration.count()) / 1e6, decimals);
 }
 
 std::string utc_text(base::WallTime time) {

@@ -2,15 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <format>
 
 namespace bookstore::verify {
 namespace {
 
 std::string milliseconds(Instant since, Instant at) {
-    std::array<char, 40> text{};
-    std::snprintf(text.data(), text.size(), "%.3f ms", static_cast<double>(at - since) / 1e6);
-    return text.data();
+    return std::format("{:.3f} ms", static_cast<double>(at - since) / 1e6);
 }
 
 struct Describe {

@@ -110,8 +110,8 @@ ResumeQueue* ResumeQueue::open_for(const asio::any_io_executor& executor) {
 
 void ResumeQueue::run_tasks() {
     while (next_ < tasks_.size()) {
-        const auto task = std::move(tasks_[next_++]);
-        task->run();
+        auto task = std::move(tasks_[next_++]); // it may add tasks
+        std::move(task)();
     }
 }
 

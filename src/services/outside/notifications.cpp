@@ -1,7 +1,8 @@
 #include <bookstore/services/outside/notifications.hpp>
 
 #include <algorithm>
-#include <ctime>
+#include <chrono>
+#include <format>
 #include <iomanip>
 #include <numeric>
 #include <sstream>
@@ -19,13 +20,8 @@ namespace bookstore::outside {
 namespace {
 
 std::string mail_date(base::WallTime time) {
-    const std::time_t seconds = static_cast<std::int64_t>(time) / 1'000;
-    std::tm parts{};
-    gmtime_r(&seconds, &parts);
-    std::ostringstream out;
-    out.imbue(std::locale::classic());
-    out << std::put_time(&parts, "%a, %d %b %Y %H:%M:%S +0000");
-    return out.str();
+    const std::chrono::sys_seconds at{std::chrono::seconds(static_cast<std::int64_t>(time) / 1'000)};
+    return std::format("{:%a, %d %b %Y %H:%M:%S} +0000", at);
 }
 
 /// The address gets a line of its own after a name, which may have filled the first one.

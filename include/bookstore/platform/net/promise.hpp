@@ -3,6 +3,7 @@
 /// From callbacks to coroutines: a value that is set once and awaited once, and a queue that resumes waiting
 /// coroutines sooner than the loop would.
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -41,7 +42,7 @@ public:
     template <typename Task>
     static void resume(const boost::asio::any_io_executor& executor, Task task) {
         if (ResumeQueue* queue = open_for(executor))
-            queue->tasks_.push_back(std::make_unique<Holder<Task>>(std::move(task)));
+            queue->tasks_.emplace_back(std::move(task));
         else
             boost::asio::post(executor, std::move(task));
     }
@@ -50,17 +51,6 @@ public:
     ResumeQueue& operator=(const ResumeQueue&) = delete;
 
 private:
-    struct AnyTask {
-        virtual ~AnyTask() = default;
-        virtual void run() = 0;
-    };
-    template <typename Task>
-    struct Holder final : AnyTask {
-        explicit Holder(Task t) : task(std::move(t)) {}
-        void run() override { std::move(task)(); }
-        Task task;
-    };
-
     explicit ResumeQueue(const boost::asio::any_io_executor& loop);
     ~ResumeQueue();
     /// The open queue that takes one more task for `executor`, if there is one.
@@ -69,7 +59,7 @@ private:
 
     const boost::asio::any_io_executor& loop_;
     ResumeQueue* const outer_;
-    std::vector<std::unique_ptr<AnyTask>> tasks_;
+    std::vector<std::move_only_function<void() &&>> tasks_;
     std::size_t next_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <format>
 #include <fstream>
 #include <limits>
 #include <memory>
@@ -146,12 +147,8 @@ constexpr Instant second = 1'000'000'000, millisecond = 1'000'000;
 
 /// "812 ms", "1.20 s"
 std::string time_text(Instant time) {
-    std::array<char, 40> text{};
-    if (time < second)
-        std::snprintf(text.data(), text.size(), "%lld ms", static_cast<long long>(time / millisecond));
-    else
-        std::snprintf(text.data(), text.size(), "%.2f s", static_cast<double>(time) / 1e9);
-    return text.data();
+    if (time < second) return std::format("{} ms", time / millisecond);
+    return std::format("{:.2f} s", static_cast<double>(time) / 1e9);
 }
 
 /// Without the entries for the beginning and the end of the run.
