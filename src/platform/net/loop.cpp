@@ -99,7 +99,7 @@ ResumeQueue::ResumeQueue(const asio::any_io_executor& loop)
 ResumeQueue::~ResumeQueue() {
     current_queue = outer_;
     for (; next_ < tasks_.size(); ++next_)
-        asio::post(loop_, [task = std::move(tasks_[next_])] { task->run(); });
+        asio::post(loop_, std::move(tasks_[next_]));
 }
 
 ResumeQueue* ResumeQueue::open_for(const asio::any_io_executor& executor) {
