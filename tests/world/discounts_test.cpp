@@ -79,7 +79,7 @@ private:
     }
     Json read(const Buyer& buyer) const { return staff_.get(buyer.path).expect(200).json(); }
     Answer post(const Buyer& buyer, const char* step, std::string_view body = {}) const {
-        return staff_.post(buyer.path + "/" + step, body);
+        return staff_.post(buyer.path + "/" + step + "?confirm=incomplete-invoice", body);
     }
 
     /// The factor by which the tax raises a price.
@@ -142,7 +142,7 @@ private:
         }
         Answer made = (by_staff ? staff_ : shop_.guest.in_public())
                           .new_key()
-                          .post("/v1/checkouts", cart(body))
+                          .post("/v1/checkouts?confirm=incomplete-invoice", cart(body))
                           .expect(201);
         check_prices(buyer, made, by_staff ? 0.83 : 1, code);
         buyer.paid = buyer.on_card - card_balance(buyer);
@@ -194,10 +194,11 @@ private:
         if (!buyer.by_post) return;
         buyer.in_austria = !buyer.in_austria;
         const Json before = read(buyer);
-        const Answer moved = staff_
-                                 .patch(buyer.path + "/customer", filled(R"({"address": {"country": $}})",
-                                                                         buyer.in_austria ? "AT" : "DE"))
-                                 .expect(200);
+        const Answer moved =
+            staff_
+                .patch(buyer.path + "/customer?confirm=incomplete-invoice",
+                       filled(R"({"address": {"country": $}})", buyer.in_austria ? "AT" : "DE"))
+                .expect(200);
         if (!on_top_ || buyer.exempt) REQUIRE(moved.number("/balance") == number_in(before, "balance"));
         if (buyer.exempt) moved.expect(200, R"({"tax": []})");
         ++counts_[buyer.exempt ? "exempt order moved" : "taxed order moved"];

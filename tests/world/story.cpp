@@ -37,7 +37,8 @@ Story::Story(const Stage& stage)
       shop_({.settings = checkout_settings, .books = catalogue_of(reality_)}),
       text_(catalogue_of(reality_)) {
     send("PATCH", "/v1/settings",
-         filled(R"({"prices": $, "invoices": $, "deliveries": [{"name": "pickup", "price": 0}, )"
+         filled(R"({"prices": $, "invoices": $, "seller": ["Books Ltd"], "tax_number": "DE1", )"
+                R"("deliveries": [{"name": "pickup", "price": 0}, )"
                 R"({"name": "post", "price": $, "countries": ["DE"]}]})",
                 reality_.tax_on_top ? "without-tax" : "with-tax",
                 stage.invoices_all ? "always" : "on-request", stage.shipping));
@@ -54,7 +55,12 @@ Story::Story(const Stage& stage)
 
 Json Story::send(std::string_view method, const std::string& target, const std::string& body) {
     text_ += std::string(method) + " " + target + " " + body + "\n";
-    return accepted(shop_.staff.repeating().new_key().send(method, target, body));
+    const Answer answer = shop_.staff.repeating().new_key().send(method, target, body);
+    if (answer.status() != 409 || !answer.text("/detail").contains("confirm=incomplete-invoice"))
+        return accepted(answer);
+    // A customer who collects has given no address.
+    return accepted(
+        shop_.staff.repeating().new_key().send(method, target + "?confirm=incomplete-invoice", body));
 }
 
 Json Story::post(const Customer& customer, const std::string& step, const std::string& body) {
