@@ -1,8 +1,8 @@
 #pragma once
 
 /// \file
-/// The calls between roles. Each method has a number, a callee and two types. Those of the original system
-/// and of checkouts are here, and each other feature declares its own. So do the replicas of a group
+/// The calls between roles. Each method has a number, a callee and two types. Images, imports, supply, stock
+/// value, tills and gift cards declare their methods in their own headers. So do the replicas of a group
 /// (bookstore/raft/replication/protocol.hpp) and the directory.
 
 #include <bookstore/cluster/leader_client.hpp>

@@ -11,7 +11,7 @@ namespace bookstore::roles::catalog {
 using ServeFeature = void(rpc::Transport& transport, CatalogReplica& replica);
 ServeFeature serve_imports, serve_gift_cards, serve_supply;
 
-/// Asks the catalog replica at `leader`, once. 0: the shop has no gift card.
+/// Asks the catalog replica at `leader`, once. Returns the first card's number, or 0 if there is none.
 Call<shop::CardNumber> first_gift_card(rpc::Transport& transport, net::Endpoint leader,
                                        base::TimePoint deadline);
 
