@@ -12,7 +12,7 @@ from support import breakage
 from support.shop import BIN, LONG_LEASE, TIMEOUT_S, TOP, Shop, wait_until
 
 RULES = TOP / 'etc' / 'alerts.yml'
-CODES = re.findall(r'(?m)^    \{(?:\.code = )?"([a-z-]+)"', (TOP / 'src' / 'services' / 'findings' / 'codes.cpp').read_text())
+CODES = re.findall(r'(?m)^    \{(?:\.code = )?"([a-z-]+)"', (TOP / 'src/services/findings/codes.cpp').read_text())
 # These depend on the machine, or on the age of the shop.
 IGNORED = {'disk-low', 'disk-slow', 'clock-differs', 'clocks-disagree', 'backup-missing'}
 
