@@ -260,14 +260,21 @@ private:
         return check();
     }
 
+    /// A code can split a title into two lines. The clerk chooses the last one, as on the page.
     bool lower(Deal& deal) {
         Deal::Books& books = deal.books[0];
-        if (deal.status == "cancelled" || books.tag < 600) return false;
+        if (deal.status == "cancelled" || books.tag - books.off < 600) return false;
         const std::int64_t amount = 1 + below(300);
         const bool refunds = deal.held() == deal.bill && happens(2);
-        books.tag -= static_cast<double>(amount) * raise(deal, 0) / static_cast<double>(books.kept);
+        std::int64_t line = 0;
+        for (const Json lines = shop_.staff.get(filled("/v1/orders/$", deal.order)).json("/lines");
+             const Json& one : lines.as_array())
+            if (number_in(one, "item") == 1)
+                std::tie(line, books.lowered) = std::pair(line + 1, number_in(one, "quantity"));
+        books.off += static_cast<double>(amount) * raise(deal, 0) /
+                     static_cast<double>(std::min(books.kept, books.lowered));
         agree(deal, post(deal, "adjustments",
-                         merged(filled(R"({"item": 1, "amount": $})", -amount),
+                         merged(filled(R"({"line": $, "amount": $})", line, -amount),
                                 refunds ? R"({"refund": {}})" : "{}")));
         if (refunds) deal.get_back(deal.owed());
         return check();

@@ -22,8 +22,15 @@ struct Deal {
     struct Books {
         std::int64_t ordered = 0, kept = 0, list_price = 0;
         double price = 0;   ///< of a copy after the discounts, as the shop shows prices
-        double tag = 0;     ///< of a kept copy now, with tax
+        double tag = 0;     ///< of a copy as it was ordered, with tax
         double postage = 0; ///< the part of the shipping that has this title's rate, with tax
+        /// The clerk has taken `off` from each of so many copies, with tax. The customer returns these last.
+        std::int64_t lowered = 0;
+        double off = 0;
+
+        double worth() const {
+            return static_cast<double>(kept) * tag - static_cast<double>(std::min(kept, lowered)) * off;
+        }
     };
 
     std::int64_t order = 0;
@@ -50,7 +57,7 @@ struct Deal {
         double all = 0;
         for (std::size_t i = 0; i < books.size(); ++i)
             if (status != "cancelled" && (rate == 0 || rate == rates.at(i)))
-                all += static_cast<double>(books[i].kept) * books[i].tag + books[i].postage;
+                all += books[i].worth() + books[i].postage;
         return all;
     }
     std::int64_t held() const { return sum_of(paid) - sum_of(refunded); }
