@@ -105,6 +105,7 @@ Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settin
     CO_TRY(billing, co_await corrected_billing(context, found, std::nullopt, deadline));
     command.billing = billing;
     const shop::Invoice* former = found.order ? found.order->invoice() : nullptr;
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): only an order has an invoice
     if (former == nullptr || !renews_invoice(command.action, *found.order)) co_return Checked<void>();
     const std::uint64_t id = billing != 0 ? billing : former->billing;
     CO_TRY(named, co_await context.link.ask(method::read_billing, id, deadline));
