@@ -97,7 +97,7 @@ private:
     static std::string customer_of(std::size_t person) {
         const std::string address = merged(home_address, filled(R"({"line1": "Street $"})", person));
         const std::string named = R"({"name": "A. Smith", "address": )" + address + "}";
-        const std::string billed = merged(named, R"({"billing": )" + named + "}");
+        std::string billed = merged(named, R"({"billing": )" + named + "}");
         if (person != school && person < first_reader) return billed;
         return merged(billed, filled(R"({"email": "person$@mail.example"})", person));
     }
