@@ -154,10 +154,26 @@ CatalogOutcome OrderDecision::remove_refund(const Refund& refund, std::string_vi
     Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
     made.reason = reason;
     move_card(made, refund.card, -refund.amount);
-    return commit(std::move(made), {.method = refund.method,
-                                    .gives_back = refund.gives_back,
-                                    .original = refund.original,
-                                    .spare = refund.spare});
+    Booking booking{.method = refund.method,
+                    .gives_back = refund.gives_back,
+                    .original = refund.original,
+                    .spare = refund.spare};
+
+    // If the refund has repaid the shipping of a withdrawn order, the shop owes that again, too.
+    std::int64_t shipping = 0;
+    const bool is_removed_alone = reason.empty() && catalog_.rules_level() >= 15 && by_purposes();
+    if (is_removed_alone && order_.is_withdrawn() && !order_.is_cancelled() && order_.charges.back() == 0) {
+        OrderDecision trial(*this);
+        Entry trial_entry = made;
+        Booking trial_booking = booking;
+        trial.order_ = trial.complete(trial_entry, trial_booking);
+        if (trial.order_.charges.back() > 0) shipping = trial.shipping_of_withdrawal({});
+    }
+    if (shipping == 0) return commit(std::move(made), std::move(booking));
+
+    booking.continues = true;
+    commit(std::move(made), std::move(booking));
+    return adjust({.shipping = true, .amount = -shipping, .reason = "withdrawn"});
 }
 
 Entry OrderDecision::refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
