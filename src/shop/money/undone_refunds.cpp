@@ -84,7 +84,13 @@ Charges kept_from_refund(const OrderView& before, const Purposes& purposes, cons
         const std::int64_t amount = part.amount + part.deducted;
         paid[i] += std::max(amount, part.price == 0 ? 0 : fraction(prices[i], amount, part.price));
     }
-    return lesser(std::move(paid), beyond(purposes.kept, former.kept));
+
+    // Kept money that has made up for the refund's higher tax is free again.
+    Charges kept_again = beyond(purposes.kept, former.kept);
+    const Charges freed = above_zero(plus(former.kept_for_tax, purposes.kept_for_tax, -1));
+    for (std::size_t i = 0; i < std::min(kept_again.size(), freed.size()); ++i)
+        if (kept_again[i] > 0) kept_again[i] = std::min(kept_again[i] + freed[i], purposes.kept[i]);
+    return lesser(std::move(paid), kept_again);
 }
 
 bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, const std::string& id) {
