@@ -1,5 +1,5 @@
 /// \file
-/// What a request means to do with a gift card, refused checkouts, and the cards of a restored shop.
+/// New and topped-up gift cards, refused checkouts, and the cards of a restored shop.
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::gift_cards_test {
