@@ -111,6 +111,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
 /// The order's JSON, and the sums and comparisons that Mustache cannot make.
 Values order_values(const Shop& settings, roles::ShownOrder order) {
     describe_delivery(settings, order);
+    order.pay_by = shop::deadline_in(order, settings.time_zone);
     if (order.currency.empty()) order.currency = settings.currency;
     const bool collected = is_collected(settings, order);
     if (collected) order.address_lines.clear();

@@ -3,6 +3,8 @@
 #include <map>
 #include <numeric>
 
+#include <bookstore/platform/base/time_zone.hpp>
+
 #include "shop/money/purposes.hpp"
 
 namespace bookstore::shop {
@@ -306,6 +308,18 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
 
 std::int64_t amount_due(const OrderView& order) {
     return order.is_withdrawn() ? 0 : std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
+}
+
+std::optional<base::WallTime> deadline_in(const OrderView& order, const std::string& time_zone) {
+    using namespace std::chrono;
+    if (!order.pay_by || seconds(order.pay_seconds) < days(1)) return order.pay_by;
+
+    // A deadline is in the last second of a day.
+    const milliseconds local(static_cast<std::int64_t>(base::local_time(*order.pay_by, time_zone)));
+    const seconds end = floor<seconds>(local) + seconds(1);
+    const seconds slip = end - round<days>(end);
+    const bool has_slipped = abs(slip) <= hours(1) && slip % minutes(30) == seconds(0);
+    return has_slipped ? later_by(*order.pay_by, -slip.count()) : *order.pay_by;
 }
 
 bool is_on_hold(const OrderView& order) {

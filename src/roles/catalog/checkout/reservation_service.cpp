@@ -3,6 +3,7 @@
 #include <prometheus/gauge.h>
 
 #include <bookstore/platform/base/mutant.hpp>
+#include <bookstore/shop/ledger.hpp>
 
 #include "roles/catalog/leader_reads.hpp"
 
@@ -17,6 +18,11 @@ constexpr base::Duration expiry_time = base::seconds(5);
 constexpr std::size_t expiries_at_once_max = 500;
 /// Of expiries that are proposed together. With one more, they still fit an entry of the log.
 constexpr std::size_t expiries_bytes_max = 512u << 10;
+
+/// Whether the catalog's deadline has passed, but not the one that the customer was told.
+bool has_an_hour_more(const shop::OrderView& order, const std::string& time_zone, base::WallTime now) {
+    return order.pay_by && order.pay_by <= now && now < shop::deadline_in(order, time_zone);
+}
 
 } // namespace
 
@@ -139,8 +145,12 @@ ReservationService::Due ReservationService::find_due() {
         const bool is_first = last == shop::NoteTime{};
         if ((reading.is_due || is_first) && (has_deadlines_ || !is_first)) due.note = reading.note;
     }
+
+    const std::string& zone =
+        (state.settings() != nullptr ? *state.settings() : context_.config.settings).time_zone;
     for (shop::CatalogCommand& command : state.expiries(due.overdue.at, expiries_at_once_max)) {
         const auto* cancellation = std::get_if<shop::ChangeOrder>(&command);
+        if (cancellation != nullptr && has_an_hour_more(cancellation->known, zone, due.overdue.at)) continue;
         if (cancellation != nullptr && due.overdue.waits())
             due.overdue.orders.push_back(cancellation->order);
         else
@@ -149,9 +159,7 @@ ReservationService::Due ReservationService::find_due() {
     if (auto items = books_to_serve(); !items.empty())
         due.expiries.emplace_back(shop::ServeQueues{std::move(items), due.overdue.at});
     if (time.is_agreed() && state.rules_level() >= 14) {
-        const shop::Settings& settings =
-            state.settings() != nullptr ? *state.settings() : context_.config.settings;
-        const shop::ShopDay day = shop::shop_day_at(due.overdue.at, settings.time_zone);
+        const shop::ShopDay day = shop::shop_day_at(due.overdue.at, zone);
         if (auto items = outdated_embargoes(day); !items.empty()) // first, because this can move a deadline
             due.expiries.emplace(due.expiries.begin(),
                                  shop::ServeQueues{std::move(items), due.overdue.at, day});

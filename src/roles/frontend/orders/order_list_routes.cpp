@@ -266,6 +266,7 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     const bool staff = is_staff(context.config, request);
     order.complete(context.config.currency, staff);
     if (order.is_checkout()) papers::describe_delivery(settings, order);
+    order.pay_by = shop::deadline_in(order, settings.time_zone);
     order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
     if (order.customer != 0 && !order.person) order.steps.clear(); // an erasure ends their undoing

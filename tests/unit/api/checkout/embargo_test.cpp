@@ -143,9 +143,31 @@ TEST_CASE("the end of an embargo in summer time moves no deadline", "[api][embar
     at.publish("2026-07-24");
     at.place("{}");
     const std::string deadline = at.shows("{}").text("/pay_by");
-    CHECK(deadline.starts_with("2026-08-07"));
+    CHECK(deadline.starts_with("2026-08-07T21:59:59"));       // the end of that day in Berlin
     at.skip(std::chrono::days(173) + std::chrono::hours(10)); // two minutes after midnight in Berlin
     CHECK(at.shows(R"({"embargo": null})").text("/pay_by") == deadline);
+}
+
+TEST_CASE("an order of the summer lapses at the winter's midnight", "[api][embargo]") {
+    Embargo at;
+    at.skip(std::chrono::days(150));
+    at.publish("2026-11-02");
+    at.place("{}");
+    at.shows(at.exact(R"({"pay_by": "2026-11-16T22:59:59.000Z"})"));
+    CHECK_THAT(at.last_mail(), Contains("16") && !Contains("22:59") && !Contains("10:59"));
+
+    const auto skip_to = [&](std::string_view time) {
+        const auto wanted = static_cast<std::int64_t>(base::parse_iso8601(time).value());
+        at.skip(base::milliseconds(wanted - static_cast<std::int64_t>(at.shop.now())));
+    };
+    // The deadlines pause after the jump, so the last days pass in small steps.
+    skip_to("2026-11-12T22:30:00.000Z");
+    for (int hours = 0; hours < 4 * 24; ++hours)
+        at.shop.skip(std::chrono::hours(1));
+    at.skip(base::seconds(1));
+    at.shows(R"({"status": "open", "overdue": null})");
+    at.skip(std::chrono::minutes(31));
+    at.shows(R"({"status": "cancelled"})");
 }
 
 TEST_CASE("an embargo that comes later reaches every open order", "[api][embargo]") {
