@@ -21,20 +21,12 @@ bool is_written_as_isbn(const std::string& text) {
 
 } // namespace
 
-awaitable<void> require_sale(Context& context, http::Response response) {
-    const auto refused = record::parse_json<shop::CodeRefused>(response.body, record::Source::own).value;
-    if (response.status != 422 || !refused || refused->minimum == 0) co_return require_success(response);
-    const int decimals = co_await fetch_decimals(context.shop);
-    throw CommandFailed("the discount code needs eligible books worth at least " +
-                        amount(refused->minimum, decimals) + "; nothing was ordered");
-}
-
 awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request) {
     const std::string key = purchase_key(context);
     request.headers.emplace_back("Idempotency-Key", key);
     try {
         http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-        co_await require_sale(context, response);
+        require_success(response);
         co_return response;
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; repeat it with --key=" + key +

@@ -45,8 +45,6 @@ boost::asio::awaitable<std::string> show_moved_copies(Context& context, std::vec
 /// Sends a change under --key, or under a random key. Throws CommandFailed unless the status is 2xx;
 /// OutcomeUnknown names the key.
 boost::asio::awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request);
-/// Like require_success(), but names a discount code's minimum as an amount.
-boost::asio::awaitable<void> require_sale(Context& context, http::Response response);
 
 /// The books above `after`, by id: those to reorder, or with `last`, all books at least up to that one.
 /// Throws CommandFailed.

@@ -96,7 +96,7 @@ awaitable<int> enter_order(Context& context) {
     const int decimals = co_await shown_decimals(context);
     const std::string remedy = remedy_by_key(request);
     const http::Response placed = co_await send_order_change(context, request, remedy);
-    co_await require_sale(context, placed);
+    require_success(placed);
     const std::string order = with_json(
         placed, [](const boost::json::value& json) { return std::to_string(json.at("order").as_int64()); });
     auto read = request_to(http::Verb::get, "/v1/orders/" + order);

@@ -153,7 +153,7 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
 
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
     const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
-    if (quoted == nullptr) co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
+    if (quoted == nullptr) co_return Attempt(pricing_refusal(context, priced.outcome), priced.other_settings);
     json::ShownQuote shown = shown_quote(quoted->quote);
     if (const shop::DiscountCode* code = settings.find_code(body.code)) shown.code = code->code;
     if (!card) co_return shown;
@@ -453,7 +453,7 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
         if (earlier)
             co_return co_await repeat_checkout(context, wanted, *earlier, std::move(customer), deadline);
     }
-    if (reserved == nullptr) co_return reservation_refusal(outcome, terms.tariff);
+    if (reserved == nullptr) co_return pricing_refusal(context, outcome, terms.tariff);
     if (terms.customer != 0) {
         if (uses_data) allowance = std::min(allowance + 1, unasked_checkouts_max);
         co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);

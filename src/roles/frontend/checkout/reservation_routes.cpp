@@ -2,8 +2,11 @@
 
 #include <boost/url/pct_string_view.hpp>
 
+#include <bookstore/platform/base/money.hpp>
+
 #include "roles/frontend/checkout/checkout_json.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
+#include "shop/files/book_csv.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -33,7 +36,7 @@ Handling create_reservation(const RouteContext& context, http::Request& request,
     if (priced && priced->other_settings) priced = base::Errc::not_ready;
     if (!priced) co_return change_failure(priced.error(), true).with("Idempotency-Key", key);
     const auto* reserved = std::get_if<shop::Reserved>(&priced->outcome);
-    if (reserved == nullptr) co_return reservation_refusal(priced->outcome);
+    if (reserved == nullptr) co_return pricing_refusal(context, priced->outcome);
     const shop::Reservation& made = reserved->reservation;
     co_return Reply(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}, 201)
         .with("Location", "/v1/reservations/" + http::percent_encode(made.key))
@@ -56,7 +59,7 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
     if (reservation.checkout)
         co_return http::problem(409, "This key is that of a checkout; use /v1/checkouts.", "checkout-state");
     if (named.expected_total && named.expected_total != reservation.total)
-        co_return reservation_refusal(shop::TotalChanged{reservation.lines, reservation.total});
+        co_return pricing_refusal(context, shop::TotalChanged{reservation.lines, reservation.total});
     if (!reservation.is_open()) co_return reservation;
     auto command = shop::ChangeReservation::of(action, reservation, author_of(context.node, request));
     CO_TRY(changed, co_await context.link.change(command, request.deadline));
@@ -114,16 +117,29 @@ http::Handler reserved_order_handler(const Routes& routes, const RouteContext& c
     return routes.bind(&context, for_customers, &buy_reservation);
 }
 
-http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff) {
+http::Response pricing_refusal(const RouteContext& context, const shop::CatalogOutcome& outcome,
+                               const shop::Tariff& tariff) {
+    const std::string& currency = context.config.currency;
+    const auto text_of = [&](std::int64_t amount) {
+        return shop::csv_price(amount, base::decimals_of(currency)) + " " + currency;
+    };
+
+    if (const auto* code = std::get_if<shop::CodeRefused>(&outcome); code != nullptr && code->minimum > 0) {
+        shop::Refusal refusal = code->refusal();
+        refusal.detail = "The discount code needs eligible books worth at least " + text_of(code->minimum) +
+                         "; nothing was ordered.";
+        return refusal_response(refusal, record::to_members(*code));
+    }
+
     const auto* changed = std::get_if<shop::TotalChanged>(&outcome);
     if (changed == nullptr) return change_response(outcome, 0);
-    const std::string total = std::to_string(
-        changed->total.value_or(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines)));
+    const std::int64_t total =
+        changed->total.value_or(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines));
     return http::problem(
         409,
-        "The total is " + total +
+        "The total is " + text_of(total) +
             ", not the expected one; nothing was taken. To accept this total, use a new Idempotency-Key.",
-        "total-changed", record::to_members(*changed) + R"(,"total":)" + total);
+        "total-changed", record::to_members(*changed) + R"(,"total":)" + std::to_string(total));
 }
 
 } // namespace bookstore::roles::frontend

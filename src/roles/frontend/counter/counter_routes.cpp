@@ -18,7 +18,7 @@ struct SaleOptions {
 Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {
     CO_TRY(outcome, co_await context.link.ask(method::quote_sale, sale, deadline));
     const auto* quoted = std::get_if<shop::Quoted>(&outcome);
-    if (quoted == nullptr) co_return reservation_refusal(outcome);
+    if (quoted == nullptr) co_return pricing_refusal(context, outcome);
     shop::CheckoutTerms terms;
     terms.sale.emplace().lines = quoted->quote.facts;
     json::PricedSale priced{shop::lines_with_facts(quoted->quote.lines, terms), quoted->quote.tax,
@@ -37,7 +37,7 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
     if (const auto* sold = std::get_if<shop::Sold>(&*outcome); sold != nullptr && sold->completed)
         co_return *sold->completed;
     const auto* repeated = std::get_if<shop::AlreadySold>(&*outcome);
-    if (repeated == nullptr) co_return reservation_refusal(*outcome);
+    if (repeated == nullptr) co_return pricing_refusal(context, *outcome);
     const RecallReservation ordered{{}, repeated->number};
     const auto found = co_await context.link.ask(method::recall_reservation, ordered, deadline);
     // Empty after a gap in the journal. A refusal would make the clerk sell again.

@@ -7,8 +7,10 @@
 
 namespace bookstore::roles::frontend {
 
-/// The answer to any outcome of shop::Reserve but Reserved.
-http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff = {});
+/// The answer to a quote, a checkout or a sale that the catalog has refused. Its text names amounts in the
+/// shop's currency.
+http::Response pricing_refusal(const RouteContext& context, const shop::CatalogOutcome& outcome,
+                               const shop::Tariff& tariff = {});
 inline shop::Destination destination_of(const shop::Customer& customer) {
     const shop::Address address = customer.address.value_or(shop::Address());
     return {address.country, address.state, address.postal_code};

@@ -169,7 +169,7 @@ Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::Catalo
     auto outcome = co_await context.link.propose(std::move(command), deadline);
     if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
     if (auto* booked = std::get_if<shop::MoneyBooked>(&*outcome)) co_return std::move(*booked);
-    co_return reservation_refusal(*outcome).with("Idempotency-Key", key);
+    co_return pricing_refusal(context, *outcome).with("Idempotency-Key", key);
 }
 
 void till_routes(Routes& routes, const RouteContext& context) {

@@ -138,10 +138,8 @@ const DiscountCode* Settings::find_code(std::string_view code, std::int64_t day)
 }
 
 Refusal CodeRefused::refusal() const {
-    const std::string why = reason == expired ? "has expired"
-                            : reason == below_minimum
-                                ? "needs eligible books worth at least " + std::to_string(minimum) +
-                                      " in the currency's smallest unit"
+    const std::string why = reason == expired          ? "has expired"
+                            : reason == below_minimum  ? "needs more eligible books"
                             : reason == not_applicable ? "applies to none of these books"
                                                        : "is not known";
     return {422, "code-refused", "The discount code " + why + "; nothing was ordered."};
