@@ -33,19 +33,6 @@ base::result<void> failure_in(const shop::CatalogOutcome& outcome) {
     return {};
 }
 
-/// Removes what a frontend has found for the questions of level 15. A catalog of level 14 does not ask them.
-void drop_questions(shop::CatalogCommand& command) {
-    if (auto* change = std::get_if<shop::ChangeOrder>(&command); change != nullptr && change->issuer)
-        change->issuer->asks = false;
-    if (auto* sale = std::get_if<shop::SellAtCounter>(&command); sale != nullptr && sale->invoice)
-        sale->invoice->asks = false;
-    if (auto* till = std::get_if<shop::ChangeTill>(&command)) till->is_large = false;
-    if (auto* reserve = std::get_if<shop::Reserve>(&command); reserve != nullptr && reserve->checkout) {
-        reserve->checkout->confirmed = {};
-        if (auto& sale = reserve->checkout->sale; sale && sale->invoice) sale->invoice->asks = false;
-    }
-}
-
 /// Released programs lack two outcomes: CustomerNeeded travels as Outdated, and other settings as NotReady.
 ShopLink::PricedOutcome priced_outcome(shop::CatalogOutcome received) {
     if (std::holds_alternative<shop::Outdated>(received)) return {shop::CustomerNeeded{}};
@@ -97,7 +84,6 @@ Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint d
 
 Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
                                              cluster::Repeat repeat) {
-    if (!has_level_15()) drop_questions(command);
     CO_TRY(decided, co_await decide(shop::encode(command), deadline, repeat));
     CO_CHECK(failure_in(decided.outcome));
     co_return std::move(decided.outcome);
@@ -109,11 +95,7 @@ Call<ShopLink::PricedOutcome> ShopLink::quote(QuoteRequest wanted, base::TimePoi
 }
 
 Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, base::TimePoint deadline) {
-    const std::string bytes = [&] {
-        shop::CatalogCommand sent = command;
-        if (!has_level_15()) drop_questions(sent);
-        return shop::encode(sent);
-    }();
+    const std::string bytes = shop::encode(shop::CatalogCommand(command));
     if (missing_level(bytes)) co_return base::Errc::not_ready;
     base::result<std::string> answer = std::string();
     const auto& checkout = command.checkout;

@@ -44,8 +44,6 @@ public:
 
     /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
     std::optional<std::uint64_t> missing_level(std::string_view command) const;
-    /// False during the upgrade from release 0.6.0, whose rules then still decide.
-    bool has_level_15() const { return feature_level() >= 15; }
     /// Today in `time_zone`, for a command.
     shop::ShopDay today(const std::string& time_zone) const;
     struct Decision {

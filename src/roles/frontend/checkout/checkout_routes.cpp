@@ -147,12 +147,17 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
             co_return refusal_response(shop::Refused{shop::Refused::Reason::test_order}.refusal());
         card = found;
     }
-    // A card that can pay the minimum leaves nothing for Stripe. Below level 15, no discount gives way.
-    if (wanted.terms && (!card || card->balance < rest_min) && context.link.has_level_15())
-        wanted.rest_min = rest_min;
 
-    CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
+    CO_TRY(priced, co_await context.link.quote(wanted, request.deadline));
     const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
+    // A discount gives way to Stripe's minimum, unless the card leaves nothing for Stripe.
+    const bool is_too_small = quoted != nullptr && quoted->quote.total > 0 && quoted->quote.total < rest_min;
+    if (is_too_small && wanted.terms && (!card || card->balance < rest_min)) {
+        wanted.rest_min = rest_min;
+        CO_TRY(raised, co_await context.link.quote(wanted, request.deadline));
+        priced = std::move(raised);
+        quoted = std::get_if<shop::Quoted>(&priced.outcome);
+    }
     if (quoted == nullptr) co_return Attempt(pricing_refusal(context, priced.outcome), priced.other_settings);
     json::ShownQuote shown = shown_quote(quoted->quote);
     if (const shop::DiscountCode* code = settings.find_code(body.code)) shown.code = code->code;
@@ -389,7 +394,7 @@ void mark_refused_later(const RouteContext& context, const shop::StoreCustomer& 
 Attempting refuse_checkout(const RouteContext& context, const json::NewCheckout& wanted,
                            std::optional<shop::Reserve> command, const std::string& key,
                            shop::StoreCustomer customer, http::Response refusal, base::TimePoint deadline) {
-    if (command && command->checkout && refusal.status < 500 && context.link.has_level_15()) {
+    if (command && command->checkout && refusal.status < 500) {
         command->checkout->refused = true;
         const auto remembered = co_await context.link.reserve(*command, deadline);
         if (!remembered) co_return change_failure(remembered.error(), true);

@@ -148,7 +148,7 @@ Checking<shop::CardStatus> look_up_card(const RouteContext& context, const http:
 
 Checking<void> note_book(const RouteContext& context, std::string text, shop::CardCode& code,
                          base::TimePoint deadline) {
-    if (code.empty() || text.empty() || !context.link.has_level_15()) co_return Checked<void>();
+    if (code.empty() || text.empty()) co_return Checked<void>();
     // A book's barcode counts even if the shop does not have that book yet.
     code.finds_book = json::is_book_barcode(text);
 

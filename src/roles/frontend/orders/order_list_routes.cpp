@@ -160,15 +160,14 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
     if (const ReportRequest& asked = pending.request;
         !pending.by_owner && (!asked.has_methods() || asked.first != today || asked.last != today))
         co_return http::owners_only();
-    CO_CHECK(co_await context.levels.require(for_owners.level, call_deadline()));
+    CO_CHECK(co_await context.levels.require(pending.request.feature_level(), call_deadline()));
 
     SalesSum sum;
     ReadSales wanted{pending.request.scope(view->settings.time_zone)};
     wanted.by_supply = pending.request.basis == "supply";
     wanted.with_country = pending.request.as_csv && pending.request.by == "day";
     wanted.by = pending.request.by;
-    // Order servers of level 14 would answer with the sales of books.
-    for (bool more = wanted.by != "gift-cards" || context.link.has_level_15(); more;) {
+    for (bool more = true; more;) {
         auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
             co_return http::problem_from(base::Errc::timed_out,

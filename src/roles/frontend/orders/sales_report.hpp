@@ -28,6 +28,7 @@ struct ReportRequest : ReportDays {
 
     void read(http::Parameters& given);
     bool has_methods() const { return by == "method" || by == "gift-cards"; }
+    std::uint64_t feature_level() const { return by == "gift-cards" ? 15 : base::feature_floor; }
     SalesScope scope(const std::string& time_zone) const;
 };
 

@@ -229,20 +229,23 @@ TEST_CASE("a restore also holds the cards of a backup of level 14", "[api][gift 
     old.shop.staff.get("/v1/gift-cards").expect(200, R"({"gift_cards": [{"held": true}]})");
 }
 
-TEST_CASE("until the upgrade ends, the shop does not wait for the questions of level 15",
+TEST_CASE("until the upgrade ends, only the requests that need a rule of level 15 wait",
           "[api][gift cards]") {
-    counter::Counter old("invoices = always\n[consensus]\nfeature-level-max = 14\n");
+    counter::Counter old("[consensus]\nfeature-level-max = 14\n");
     const Client& staff = old.shop.staff;
+    const auto sale_of = [](std::string_view code) {
+        return filled(R"({"payments": [{"method": "cash"}], "gift_cards": [{"code": $, "amount": 1}]})",
+                      code);
+    };
     old.place("{}");
-    old.post("invoices", R"({"replace": true})").expect(201);
-    staff.new_key().post("/v1/checkouts?confirm=embargo", cart()).expect(201);
-    staff
-        .post(
-            "/v1/sales",
-            R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}], "gift_cards": [{"code": "9781000000016", "amount": 1}]})")
-        .expect(201);
-    staff.post("/v1/tills/main/movements", R"({"amount": -999999})").expect(201);
-    staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=gift-cards").expect(200, R"({"rows": []})");
+    staff.post("/v1/sales", sale_of("A-CARD-OF-LEVEL-14")).expect(201);
+    staff.post("/v1/tills/main/movements", R"({"amount": -1})").expect(201);
+
+    staff.post("/v1/sales", sale_of("9781000000016")).expect(503);
+    staff.post("/v1/tills/main/movements", R"({"amount": -999999})").expect(503);
+    staff.post(old.path + "/invoices").expect(503);
+    staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=gift-cards").expect(503);
+    old.post("invoices").expect(201);
 }
 
 TEST_CASE_METHOD(Cards, "only a void tells the clerk to pay a sale back", "[api][gift cards]") {
