@@ -235,11 +235,17 @@ private:
                               members(R"({"/balance":$,"/flags":["refund_due"]})", -owed));
     }
 
-    awaitable<SentChange> order_on_web(std::int64_t copies) {
-        return change("/v1/checkouts",
-                      members(R"({"lines":[{"item":$,"quantity":$}],"delivery":"pickup","payment":"later",)"
-                              R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
-                              item_, copies));
+    awaitable<SentChange> order_on_web(std::int64_t copies, bool by_post = false) {
+        json::object cart =
+            members(R"({"lines":[{"item":$,"quantity":$}],"delivery":"pickup","payment":"later",)"
+                    R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
+                    item_, copies);
+        if (by_post) {
+            cart["delivery"] = "post";
+            cart["customer"].as_object()["address"] =
+                members(R"({"line1":"Quay 1","city":"Kiel","postal_code":"24103","country":"DE"})");
+        }
+        return change("/v1/checkouts", std::move(cart));
     }
 
     /// One of two copies leaves a partly paid order. Its refund goes by two methods, and forgives nothing.
@@ -311,10 +317,27 @@ private:
         co_return true;
     }
 
+    /// The clerk takes back the refund of a withdrawn order. The shop then owes the shipping, too.
+    awaitable<void> repeat_refund(std::string path, std::int64_t total) {
+        co_await change_order(path, "/payment", members(R"({"method":"cash"})"), 200,
+                              members(R"({"/balance":0})"));
+        const SentChange back = co_await change(path + "/returns", members(R"({"refund":$})", total));
+        if (!shows(back, 201, members(R"({"/balance":0})"))) co_return;
+        ++till_.stock[item_];
+        const std::string id(back.answer.at("refunds").at(0).at("id").as_string());
+        const SentChange undone =
+            co_await change(path + "/refunds/" + id, members("{}"), http::Verb::delete_);
+        if (!shows(undone, 200, members(R"({"/balance":$})", -total))) co_return;
+        co_await change_order(path, "/returns", members(R"({"lines":[],"refund":$})", total), 201,
+                              members(R"({"/balance":0})"));
+    }
+
     /// A parcel leaves during a count, and its customer withdraws.
     awaitable<void> serve_web_order() {
         if (till_.stock[item_] == 0) co_return;
-        const SentChange made = co_await order_on_web(1);
+        // The rule for the shipping needs level 15.
+        const bool by_post = !context_.scenario.upgrade && one_in(context_.random, 3);
+        const SentChange made = co_await order_on_web(1, by_post);
         if (!shows(made, 201) || !made.answer.contains("order")) co_return;
         const std::string path = "/v1/orders/" + json::serialize(made.answer.at("order"));
         const std::uint64_t version = co_await read_version();
@@ -325,6 +348,7 @@ private:
         co_await count(version, false);
         co_await change_order(path, "/withdrawal", members("{}"), 201,
                               members(R"({"/flags":["withdrawn"],"/due":null})"));
+        if (by_post) co_return co_await repeat_refund(path, made.answer.at("total").as_int64());
         if (one_in(context_.random, 2)) {
             const bool is_undone = co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
             if (!is_undone) co_return;

@@ -147,33 +147,24 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id, bool customer_e
         last_step(order_)->kind == step_kind::adjustment)
         return undo();
     if (auto refusal = refuse_removal({*known})) return std::move(*refusal);
-    return remove_refund(*known, "");
+
+    const bool had_repaid_shipping = by_purposes() && !order_.is_cancelled() && order_.charges.back() == 0;
+    remove_refund(*known, "");
+    // The shop owes a withdrawn order's shipping again, as after a return whose refund comes later.
+    const bool charges_shipping = had_repaid_shipping && order_.charges.back() > 0;
+    const std::int64_t shipping =
+        charges_shipping && catalog_.rules_level() >= 15 ? shipping_of_withdrawal({}) : 0;
+    return shipping == 0 ? done() : adjust({.shipping = true, .amount = -shipping, .reason = "withdrawn"});
 }
 
 CatalogOutcome OrderDecision::remove_refund(const Refund& refund, std::string_view reason) {
     Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
     made.reason = reason;
     move_card(made, refund.card, -refund.amount);
-    Booking booking{.method = refund.method,
-                    .gives_back = refund.gives_back,
-                    .original = refund.original,
-                    .spare = refund.spare};
-
-    // If the refund has repaid the shipping of a withdrawn order, the shop owes that again, too.
-    std::int64_t shipping = 0;
-    const bool is_removed_alone = reason.empty() && catalog_.rules_level() >= 15 && by_purposes();
-    if (is_removed_alone && order_.is_withdrawn() && !order_.is_cancelled() && order_.charges.back() == 0) {
-        OrderDecision trial(*this);
-        Entry trial_entry = made;
-        Booking trial_booking = booking;
-        trial.order_ = trial.complete(trial_entry, trial_booking);
-        if (trial.order_.charges.back() > 0) shipping = trial.shipping_of_withdrawal({});
-    }
-    if (shipping == 0) return commit(std::move(made), std::move(booking));
-
-    booking.continues = true;
-    commit(std::move(made), std::move(booking));
-    return adjust({.shipping = true, .amount = -shipping, .reason = "withdrawn"});
+    return commit(std::move(made), {.method = refund.method,
+                                    .gives_back = refund.gives_back,
+                                    .original = refund.original,
+                                    .spare = refund.spare});
 }
 
 Entry OrderDecision::refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {

@@ -255,7 +255,8 @@ TEST_CASE("a refused code says why", "[api][codes]") {
     CHECK(with("soon", copies_of(1)).expect(422).response.body == with("never", copies_of(1)).response.body);
     with("fiction", copies_of(1)).expect(422, R"({"reason": "not-applicable"})");
     with("fiction", R"({"lines": [{"item": 1}, {"item": 2}]})")
-        .expect(422, R"({"reason": "minimum", "minimum": 2000})");
+        .expect(422, R"({"reason": "minimum", "minimum": 2000,
+            "detail": "The discount code needs eligible books worth at least 20.00 EUR; nothing was ordered."})");
     with("fiction", three_books).expect(200, R"({"lines": [{"cost": 1249}, {"cost": 2000}]})");
     with("goods", copies_of(1)).expect(422, R"({"reason": "not-applicable"})");
     with("goods", R"({"lines": [{"item": 3}, {"item": 1}]})").expect(200, R"({"total": 2450})");

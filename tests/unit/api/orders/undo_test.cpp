@@ -200,7 +200,7 @@ TEST_CASE_METHOD(Office, "where only the money can be taken back, the shop owes 
     shop.staff.patch("/v1/settings", filled(R"({"prices": $})", prices)).expect(200);
     int undone = 0;
     for (const Press& press : presses) {
-        if (!press.is_paid || std::ranges::count(press.earlier, withdraw.path, &Request::path) > 0) continue;
+        if (!press.is_paid) continue;
         CAPTURE(press.button, prices);
         begin(methods);
         for (const Request& request : press.earlier)
@@ -236,6 +236,17 @@ TEST_CASE_METHOD(Office, "a return whose refund is taken back is owed, and no pa
         post("undo").expect(200);
         is_as(before);
     }
+}
+
+TEST_CASE_METHOD(Office, "a withdrawn customer reads that the shipping is owed again", "[api][undo]") {
+    begin({"bank"});
+    send(ship);
+    send(withdraw);
+    const Json refund = send({"returns", everything + R"("refund": $})"}).json("/refunds/0");
+    new_mails();
+    owes_again(refund);
+    CHECK_THAT(new_mails(), Contains("by mistake") && Contains("We owe you €26.50") && !Contains("€22.60"));
+    send(refund_debt).expect(201, R"({"balance": 0, "refunded": 2650, "flags": null})");
 }
 
 TEST_CASE_METHOD(Office, "a price that was lowered for a refund rises again without that refund",
