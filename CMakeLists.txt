@@ -21,10 +21,10 @@ include(Layers)
 
 # The largest part comes first, so that it starts first. It should take no longer than the others together.
 # The rules change most often, so they are a part of their own.
-bookstore_part(service protocol papers findings
+bookstore_part(service protocol outside papers findings
                roles/group roles/link roles/catalog roles/order roles/frontend server)
-bookstore_part(platform base verify consensus storage net http rpc cluster replication import outside)
-bookstore_part(rules record shop)
+bookstore_part(platform base verify consensus storage net http rpc cluster replication)
+bookstore_part(rules record shop import)
 bookstore_part(commands offline legacy ctl lab)
 
 # Folders are layers. NEEDS are the layers that a layer may include; the test `layering` refuses any other include.

@@ -155,7 +155,7 @@ http::Response response_to(const Outcome& outcome) {
                        std::is_same_v<Outcome, shop::Imported> || std::is_same_v<Outcome, shop::ImportRecord>)
         return http::json_response(record::to_json(outcome));
     else if constexpr (requires { outcome.refusal(); })
-        return refusal_response(outcome.refusal(), record::to_members(outcome));
+        return refusal_response(outcome);
     else
         return http::problem(500, "The catalog gave an outcome that no change has.");
 }
@@ -196,9 +196,9 @@ Checked<shop::ChangeTerms> read_change_terms(const http::Request& request) {
     return terms;
 }
 
-bool prepare_second_attempt(const http::Request& request, const shop::CatalogOutcome& outcome,
+bool prepare_second_attempt(const http::Request& request, const shop::Outcome& outcome,
                             shop::ChangeTerms& terms) {
-    const auto* failed = std::get_if<shop::ConditionFailed>(&outcome);
+    const auto* failed = outcome.get<shop::ConditionFailed>();
     if (failed == nullptr || request.header("If-Match").value_or("*") != "*" ||
         http::is_not_modified(request, entity_tag(failed->change_number)))
         return false;
@@ -220,8 +220,8 @@ http::Response feature_level_response(std::uint64_t level) {
                                   ", which the shop does not use yet: all its replicas have to be upgraded.");
 }
 
-http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version) {
-    auto response = std::visit([](const auto& specific) { return response_to(specific); }, outcome);
+http::Response change_response(const shop::Outcome& outcome, std::uint64_t version) {
+    auto response = std::visit([](const auto& specific) { return response_to(specific); }, outcome.variant());
     if (version != 0) response.with("Bookstore-Version", std::to_string(version));
     return response;
 }

@@ -1,6 +1,6 @@
-// Prints the parts of docs/openapi.json that follow from the code, for update-openapi. "schemas" follow from
-// the lists of fields; each name is a place in the document, with spaces between the steps. "routes" follow
-// from the tables of the three roles, and "order_actions" from the table of that name.
+// Prints the parts of docs/openapi.json that follow from the code, for update-openapi. "routes" follow from
+// the handlers of the three roles, and "order_actions" from the table of that name. "schemas" are those that
+// no handler declares as they are; each name is a place in the document, with spaces between the steps.
 #include <iostream>
 #include <sstream>
 #include <string>
@@ -11,21 +11,13 @@
 
 #include <bookstore/platform/record/json_reader.hpp>
 #include <bookstore/protocol/checkout.hpp>
-#include <bookstore/protocol/gift_cards.hpp>
-#include <bookstore/protocol/images.hpp>
-#include <bookstore/protocol/imports.hpp>
-#include <bookstore/protocol/joint_payment.hpp>
+#include <bookstore/protocol/counter.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
-#include <bookstore/protocol/staff_json.hpp>
-#include <bookstore/protocol/stock_value.hpp>
-#include <bookstore/protocol/supply.hpp>
-#include <bookstore/protocol/tills.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/checkout/checkout_json.hpp"
-#include "roles/frontend/orders/sales_report.hpp"
 #include "support/memory_log.hpp"
 #include "support/memory_snapshots.hpp"
 #include "support/memory_state.hpp"
@@ -38,6 +30,8 @@ using namespace bookstore;
 using boost::json::array;
 using boost::json::object;
 using record::Rules;
+using record::Shape;
+using record::shape_of;
 using record::Source;
 
 object limited(std::string_view type, std::string_view min, std::string_view max, const Rules& rules) {
@@ -48,88 +42,90 @@ object limited(std::string_view type, std::string_view min, std::string_view max
 }
 
 /// With the limits that other code than record::check() keeps.
-template <typename R, typename F>
-Rules rules_of() {
-    if (std::is_same_v<R, shop::Book> && F::name == "version") return {.min = 1};
-    if (std::is_same_v<R, roles::Purchase> && F::name == "lines") return shop::lines_rules;
-    if (std::is_same_v<R, roles::json::Shop> && F::name == "decimals") return {.min = 0, .max = 4};
-    return F::rules;
+Rules rules_of(const Shape& record, const Shape::Member& member) {
+    if (&record == &shape_of<shop::Book> && member.name == "version") return {.min = 1};
+    if (&record == &shape_of<roles::Purchase> && member.name == "lines") return shop::lines_rules;
+    if (&record == &shape_of<roles::json::Shop> && member.name == "decimals") return {.min = 0, .max = 4};
+    return *member.rules;
 }
 
-template <record::Record R>
-object record_schema(Source source);
+object record_schema(const Shape& record, Source source);
 
 /// No member is required or has a default, and an optional one may be null.
-template <record::Record R>
-object patch_schema() {
-    object schema = record_schema<R>(Source::request);
+object patch_schema(const Shape& record) {
+    object schema = record_schema(record, Source::request);
     schema.erase("required");
-    record::for_each_field<R>([&]<typename F>(F) {
-        if (F::rules.read_only) return;
-        object& member = schema.at("properties").at(F::name).as_object();
+    for (const Shape::Member& field : record.members) {
+        if (field.rules->read_only) continue;
+        object& member = schema.at("properties").at(field.name).as_object();
         member.erase("default");
-        if (F::rules.since == 0) return;
+        if (field.rules->since == 0) continue;
         if (!member.at("type").is_array()) member["type"] = array(1, member.at("type"));
         member.at("type").as_array().emplace_back("null");
-    });
+    }
     return schema;
 }
 
 /// The schema of a request for record::parse_json(), or of the output of record::append_json().
-template <typename T>
-object schema_of(Source source, const Rules& rules = {}) {
-    if constexpr (record::is_patch<T>) {
-        return patch_schema<decltype(T::values)>();
-    } else if constexpr (record::Record<T>) {
-        return record_schema<T>(source);
-    } else if constexpr (record::is_list<T>) {
-        object schema = limited("array", "minItems", "maxItems", rules);
-        schema["items"] = schema_of<typename T::value_type>(source);
-        return schema;
-    } else if constexpr (record::is_optional<T>) {
-        object schema = schema_of<typename T::value_type>(source, rules);
-        if (source == Source::own && !rules.optional) schema["type"] = array{schema.at("type"), "null"};
-        return schema;
-    } else if constexpr (std::is_same_v<T, bool>) {
+object schema_of(const Shape& shape, Source source, const Rules& rules = {}) {
+    object schema;
+    switch (shape.kind) {
+    case Shape::Kind::patch:
+        return patch_schema(*shape.inner);
+    case Shape::Kind::record:
+        return record_schema(shape, source);
+    case Shape::Kind::flag:
         return {{"type", "boolean"}};
-    } else if constexpr (std::is_same_v<T, base::WallTime>) {
+    case Shape::Kind::time:
         return {{"type", "string"}, {"format", "date-time"}};
-    } else if constexpr (record::Number<T>) {
-        object schema = limited("integer", "minimum", "maximum", rules);
+    case Shape::Kind::list:
+        schema = limited("array", "minItems", "maxItems", rules);
+        schema["items"] = schema_of(*shape.inner, source);
+        break;
+    case Shape::Kind::optional:
+        schema = schema_of(*shape.inner, source, rules);
+        if (source == Source::own && !rules.optional) schema["type"] = array{schema.at("type"), "null"};
+        break;
+    case Shape::Kind::number:
+        schema = limited("integer", "minimum", "maximum", rules);
         if (rules.or_word != nullptr) schema["type"] = array{"integer", "string"};
-        return schema;
-    } else {
-        object schema = limited("string", "minLength", "maxLength", rules);
+        break;
+    case Shape::Kind::text:
+        schema = limited("string", "minLength", "maxLength", rules);
         if (rules.or_number) schema["type"] = array{"string", "number"};
-        return schema;
+        break;
     }
+    return schema;
 }
 
-template <record::Record R>
-object record_schema(Source source) {
+template <typename T>
+object schema_of(Source source) {
+    return schema_of(shape_of<T>, source);
+}
+
+object record_schema(const Shape& record, Source source) {
     const bool request = source == Source::request;
     bool closed = request;
     array required;
     object properties;
-    record::for_each_field<R>([&]<typename F>(F) {
-        if constexpr (!F::name.empty() && !F::rules.hidden) {
-            using Type = F::Type;
-            if (request && F::rules.read_only) {
-                closed = false; // the request may have the member, which is ignored
-                return;
-            }
-            object schema = schema_of<Type>(source, rules_of<R, F>());
-            if (F::rules.read_only) schema["readOnly"] = true;
-            // Code generators treat a member with a default as always present, which a flag is not.
-            if constexpr (F::rules.optional && std::is_integral_v<Type> && !std::is_same_v<Type, bool>)
-                if (const Type initial = R().*F::member; !record::check(initial, F::name, F::rules))
-                    schema["default"] = initial;
-            const bool optional = F::rules.optional || (request && record::is_optional<Type>);
-            const bool assigned = !request && F::name == "id"; // only a new record may lack it
-            if (!optional || assigned) required.emplace_back(F::name);
-            properties[F::name] = std::move(schema);
+    for (const Shape::Member& member : record.members) {
+        const Rules& rules = *member.rules;
+        if (request && rules.read_only) {
+            closed = false; // the request may have the member, which is ignored
+            continue;
         }
-    });
+
+        object schema = schema_of(*member.shape, source, rules_of(record, member));
+        if (rules.read_only) schema["readOnly"] = true;
+        // Code generators treat a member with a default as always present, which a flag is not.
+        if (member.initial != nullptr && !record::check(member.initial(), member.name, rules))
+            schema["default"] = member.initial();
+        properties[member.name] = std::move(schema);
+
+        const bool optional = rules.optional || (request && member.shape->kind == Shape::Kind::optional);
+        const bool assigned = !request && member.name == "id"; // only a new record may lack it
+        if (!optional || assigned) required.emplace_back(member.name);
+    }
 
     object schema{{"type", "object"}};
     if (!required.empty()) schema["required"] = std::move(required);
@@ -147,8 +143,8 @@ struct Places {
                    .emplace_object() = schema_of<T>(Source::request);
     }
     template <typename T>
-    object& response(const std::string& operation, const std::string& status = "200") {
-        return schemas["paths " + operation + " responses " + status + " content application/json schema"]
+    object& response(const std::string& operation) {
+        return schemas["paths " + operation + " responses 200 content application/json schema"]
                    .emplace_object() = schema_of<T>(Source::own);
     }
     template <typename T>
@@ -167,67 +163,59 @@ struct Places {
     }
 };
 
-void add_checkout(Places& places) {
+/// The plain purchase and the reads of books, whose handlers are written for speed, and all that has several
+/// shapes.
+void add_books_and_orders(Places& places) {
     namespace json = roles::json;
+    places.request<record::Patch<shop::BookEdit>>("/v1/books/{id} patch")
+        .at("properties")
+        .as_object()
+        .erase("id");
+    places.request<json::ForwardedUpdate>("/update post");
+    places.component<roles::Purchase>("OrderRequest", Source::request);
     places.component<json::ReservedOrder>("ReservedOrder", Source::request);
-    places.request<json::NewReservation>("/v1/reservations post");
-    places.response<json::ShownReservation>("/v1/reservations post", "201");
-    places.request<json::NewQuote>("/v1/quotes post");
-    places.response<json::ShownQuote>("/v1/quotes post");
+    for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})
+        places.response<json::FoundBooks>(operation); // they share the schema Book
+    // One route has three shapes: SortedPage, BookPage and FoundBooks.
+    object& page = places.response<json::SortedPage>("/v1/books get");
+    page["required"] = array{"books"};
+    page.at("properties").at("next").at("type") = array{"integer", "string", "null"};
+    places.response<json::TopicPage>("/v1/topics get");
+
+    object& orders = places.response<json::OrderPage>("/v1/orders get").at("properties").as_object();
+    for (const char* for_audit : {"lost_customers", "versions"}) // only order servers have these
+        orders[for_audit] = schema_of<std::vector<std::uint64_t>>(Source::own);
+    orders.at("orders").at("items") = schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
     // It shares the schema Customer with orders.
     places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
         schema_of<shop::Customer>(Source::own);
-    places.response<json::CheckoutPage>("/v1/checkouts get");
     roles::for_each_order_route([&]<typename Body>(roles::OrderRoute<Body> row) {
         if constexpr (record::field_count<Body> > 0)
             places.request<Body>("/v1/orders/{number}/" + std::string(row.part) + " " +
                                  base::lower_ascii(to_string(row.verb)));
     });
-    places.request<json::NewSale>("/v1/sales post");
-    places.response<json::PricedSale>("/v1/sales post");
-    places.response<json::SuggestedRefund>("/v1/orders/{number}/suggested-refund get");
-    places.response<roles::LedgerPage>("/v1/ledger get");
-    places.response<roles::InvoicePage>("/v1/invoices get");
-    places.response<roles::FoundStrayPayments>("/v1/payments get");
-    places.response<roles::Overdue>("/v1/overdue get");
-    places.response<roles::UnsentMails>("/v1/mails get");
-    places.response<roles::frontend::SalesReport>("/v1/reports/sales get");
-    places.request<roles::json::JointPayment>("/v1/order-payments post");
-    places.response<roles::json::PaidOrders>("/v1/order-payments post");
-    places.refusal<shop::CodeRefused>();
 }
 
-void add_tills_and_cards(Places& places) {
-    namespace json = roles::json;
-    places.response<roles::Tills>("/v1/tills get");
-    places.request<roles::TillMovement>("/v1/tills/{name}/movements post");
-    places.response<roles::TillMovement>("/v1/tills/{name}/movements post", "201");
-    places.request<json::NewClosing>("/v1/tills/{name}/closings post");
-    places.response<roles::ClosingPage>("/v1/tills/{name}/closings get");
-    places.request<json::GivenCode>("/v1/gift-card-lookups post");
-    places.request<json::NoMembers>("/v1/gift-card-releases post");
-    places.response<roles::CardPage>("/v1/gift-cards get");
-    places.request<json::NewCard>("/v1/gift-cards post");
-    places.response<shop::CardMovement>("/v1/gift-cards post", "201");
-    places.response<roles::CardHistory>("/v1/gift-cards/{card} get");
-    places.request<json::NewCardMovement>("/v1/gift-cards/{card}/movements post");
-    places.request<json::GivenCode>("/v1/gift-cards/{card}/replacement post");
-    places.component<json::SoldCards>("SoldGiftCards", Source::own);
-    places.refusal<shop::CardBalance>();
-}
-
-void add_settings(Places& places) {
+/// Schemas that several routes share, or that are parts of others.
+void add_components(Places& places) {
+    places.component<shop::Entry>("JournalEntry", Source::own);
+    places.component<shop::OwnerPage>("Page", Source::own);
+    places.component<roles::json::SoldCards>("SoldGiftCards", Source::own);
     places.component<roles::ShownSettings>("Settings", Source::own);
     places.component<shop::FieldError>("FieldError", Source::own);
     places.component<roles::ServiceCheck>("ServiceCheck", Source::own);
-    places.request<roles::TestMail>("/v1/settings/test-mail post");
-    places.response<roles::json::StaffList>("/v1/staff get");
-    places.request<roles::json::SignInAddress>("/v1/sign-in-links post");
-    places.request<roles::json::SignInCode>("/v1/sign-ins/preview post");
-    places.response<roles::json::SignIn>("/v1/sign-ins/preview post", "200");
-    places.request<roles::json::SignInCode>("/v1/sign-ins post");
-    places.response<roles::json::SignIn>("/v1/sign-ins post", "201");
-    // The patch shares the schemas of deliveries and taxes with the answer.
+
+    places.refusal<shop::StockShort>(); // also OutOfStock
+    places.refusal<shop::CountOutdated>();
+    places.refusal<shop::IsbnTaken>();
+    places.refusal<shop::UnknownIsbn>();
+    places.refusal<shop::TotalChanged>();
+    places.refusal<shop::CodeRefused>();
+    places.refusal<shop::CardBalance>();
+}
+
+/// The patch shares the schemas of deliveries and taxes with the answer.
+void add_settings_patch(Places& places) {
     object& patch = places.request<shop::Settings>("/v1/settings patch") =
         schema_of<shop::Settings>(Source::own);
     patch.erase("required");
@@ -302,70 +290,27 @@ void add_routes(array& routes, cluster::Role role) {
     for (const http::Route& route : node->routes()) {
         array parameters;
         std::ranges::transform(route.parameters, std::back_inserter(parameters), &described);
-        routes.push_back(object{{"role", to_string(role)},
-                                {"path", route.pattern},
-                                {"method", base::lower_ascii(to_string(route.verb))},
-                                {"parameters", parameters}});
+        object shown{{"role", to_string(role)},
+                     {"path", route.pattern},
+                     {"method", base::lower_ascii(to_string(route.verb))},
+                     {"parameters", parameters}};
+
+        const auto& [body, answer, status] = route.documents;
+        const bool takes_members = body != nullptr && (body->inner != nullptr || !body->members.empty());
+        if (takes_members) shown["body"] = schema_of(*body, Source::request);
+        if (answer != nullptr)
+            shown["answers"] = object{{std::to_string(status), schema_of(*answer, Source::own)}};
+        routes.push_back(std::move(shown));
     }
 }
 
 } // namespace
 
 int main() try {
-    namespace json = roles::json;
     Places places;
-    places.request<shop::Book>("/v1/books post");
-    places.request<record::Patch<shop::BookEdit>>("/v1/books/{id} patch")
-        .at("properties")
-        .as_object()
-        .erase("id");
-    places.request<shop::ChangeStock>("/v1/stock-changes post");
-    places.response<shop::StockChanged>("/v1/stock-changes post");
-    places.response<roles::ReorderPage>("/v1/reorder get");
-    places.response<json::BookPage>("/v1/book-exports get");
-    places.response<roles::Supply>("/v1/books/{id}/supply get");
-    places.response<roles::Supply>("/v1/books/{id}/supply patch");
-    places.request<record::Patch<json::SupplyEdit>>("/v1/books/{id}/supply patch");
-    places.request<shop::OrderFromSupplier>("/v1/supplier-orders post");
-    places.response<shop::OrderFromSupplier>("/v1/supplier-orders post", "201");
-    places.request<shop::ReturnToSupplier>("/v1/supplier-returns post");
-    places.response<roles::SupplierReturn>("/v1/supplier-returns post", "201");
-    places.response<roles::Suppliers>("/v1/suppliers get");
-    places.response<roles::StockReport>("/v1/reports/stock get");
-    places.response<roles::MarginReport>("/v1/reports/margins get");
-    places.request<shop::ImportBooks>("/v1/book-batches post");
-    places.response<shop::Imported>("/v1/book-batches post");
-    places.response<roles::FoundImports>("/v1/imports get");
-    places.response<shop::ImportRecord>("/v1/imports/{id}/undo post");
-    places.request<json::ForwardedUpdate>("/update post");
-    places.component<roles::Purchase>("OrderRequest", Source::request);
-    for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})
-        places.response<json::FoundBooks>(operation); // they share the schema Book
-    // One route has three shapes: SortedPage, BookPage and FoundBooks.
-    object& page = places.response<json::SortedPage>("/v1/books get");
-    page["required"] = array{"books"};
-    page.at("properties").at("next").at("type") = array{"integer", "string", "null"};
-    places.response<json::TopicPage>("/v1/topics get");
-    object& orders = places.response<json::OrderPage>("/v1/orders get").at("properties").as_object();
-    for (const char* for_audit : {"lost_customers", "versions"}) // only order servers have these
-        orders[for_audit] = schema_of<std::vector<std::uint64_t>>(Source::own);
-    orders.at("orders").at("items") = schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
-    places.response<json::Shop>("/v1/shop get");
-    places.refusal<shop::StockShort>(); // also OutOfStock
-    places.refusal<shop::CountOutdated>();
-    places.refusal<shop::IsbnTaken>();
-    places.refusal<shop::UnknownIsbn>();
-    places.refusal<shop::TotalChanged>();
-    places.component<shop::Entry>("JournalEntry", Source::own);
-    places.response<json::StoredImage>("/v1/images post", "201");
-    places.response<json::ImageUsage>("/v1/images get");
-    places.response<json::RemovedImages>("/v1/images/unused delete");
-    places.component<shop::OwnerPage>("Page", Source::own);
-    places.request<shop::OwnerPage>("/v1/pages/{name} put");
-    places.response<json::PageTitles>("/v1/pages get");
-    add_checkout(places);
-    add_tills_and_cards(places);
-    add_settings(places);
+    add_books_and_orders(places);
+    add_components(places);
+    add_settings_patch(places);
     array routes;
     for (const auto role : {cluster::Role::frontend, cluster::Role::catalog, cluster::Role::order})
         add_routes(routes, role);

@@ -37,6 +37,11 @@ http::Response feature_level_response(std::uint64_t level);
 
 /// `members_json`: as for http::problem().
 http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json = {});
+/// The same for an outcome, whose fields become members of the problem document.
+template <record::Record Refused>
+http::Response refusal_response(const Refused& refused) {
+    return refusal_response(refused.refusal(), record::to_members(refused));
+}
 
 /// ?confirm=QUESTION,QUESTION of a request that may get shop::NeedsConfirmation.
 struct Confirmation {
@@ -101,13 +106,13 @@ std::string entity_tag(std::uint64_t change_number); ///< "\"17\""
 
 /// Whether `outcome` has only shown a version that the request accepts. Then changes `terms` for the attempt
 /// that decides.
-bool prepare_second_attempt(const http::Request& request, const shop::CatalogOutcome& outcome,
+bool prepare_second_attempt(const http::Request& request, const shop::Outcome& outcome,
                             shop::ChangeTerms& terms);
 /// Whether a read has an If-Match that does not list this entity tag.
 bool fails_if_match(const http::Request& request, std::string_view tag);
 /// The answer to a change that was applied at `version`: its books, or why it was refused. A preview has the
 /// version 0.
-http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version);
+http::Response change_response(const shop::Outcome& outcome, std::uint64_t version);
 /// The answer to a change that failed, or whose outcome is unknown.
 http::Response change_failure(boost::system::error_code failure, bool has_key);
 

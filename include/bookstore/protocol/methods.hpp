@@ -34,6 +34,8 @@ template <typename Message>
 std::string to_wire(const Message& message) {
     if constexpr (std::is_same_v<Message, std::string>)
         return message;
+    else if constexpr (std::is_same_v<Message, shop::Outcome>)
+        return shop::encode(message.variant());
     else if constexpr (requires { std::variant_size<Message>::value; })
         return shop::encode(message);
     else
@@ -55,8 +57,8 @@ struct Method : MethodId {
         if (!bytes) return bytes.error();
         if constexpr (std::is_same_v<Answer, std::string>)
             return bytes;
-        else if constexpr (std::is_same_v<Answer, shop::CatalogOutcome>) // these two are compiled only once
-            return shop::decode_catalog_outcome(*bytes);
+        else if constexpr (std::is_same_v<Answer, shop::Outcome>) // these two are compiled only once
+            return shop::Outcome::decode(*bytes);
         else if constexpr (std::is_same_v<Answer, shop::OrderOutcome>)
             return shop::decode_order_outcome(*bytes);
         else
@@ -130,13 +132,13 @@ inline constexpr rpc::Method new_leader{0x1004};
 inline constexpr Method<FetchJournal, FetchJournalAnswer> fetch_journal{0x1005, Callee::catalog};
 inline constexpr Method<FindReservations, FoundReservations> find_reservations{0x1007, Callee::catalog};
 /// Answers shop::Quoted or a refusal.
-inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
+inline constexpr Method<QuoteRequest, shop::Outcome> quote{0x1008, Callee::catalog};
 inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_payments{0x1009, Callee::catalog};
 /// Takes checkouts without a customer (shop::Reserve), and commits nothing. An empty answer means that only
 /// the log can decide; any other is CustomerNeeded.
 inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
 /// Answers shop::Quoted or a refusal.
-inline constexpr Method<shop::SellAtCounter, shop::CatalogOutcome> quote_sale{0x100b, Callee::catalog};
+inline constexpr Method<shop::SellAtCounter, shop::Outcome> quote_sale{0x100b, Callee::catalog};
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 /// Answers the JSON of the next books after this id, listed or not, with their descriptions.

@@ -14,7 +14,7 @@
 #include <bookstore/platform/base/time.hpp>
 #include <bookstore/platform/record/codec.hpp>
 #include <bookstore/protocol/cache.hpp>
-#include <bookstore/shop/commands.hpp>
+#include <bookstore/shop/envelopes.hpp>
 #include <bookstore/shop/order.hpp>
 
 namespace bookstore::roles {
@@ -308,9 +308,9 @@ base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const Pur
 
 /// Commands and outcomes have shop::encode(), which writes their kind, too.
 template <record::Record Message>
-    requires(!std::is_convertible_v<Message, shop::CatalogCommand> &&
-             !std::is_convertible_v<Message, shop::CatalogOutcome> &&
-             !std::is_convertible_v<Message, shop::OrderCommand>)
+    requires(!shop::AlternativeOf<Message, shop::CatalogCommand> &&
+             !shop::AlternativeOf<Message, shop::CatalogOutcome> &&
+             !shop::AlternativeOf<Message, shop::OrderCommand>)
 std::string encode(const Message& message) {
     return record::encode(message);
 }

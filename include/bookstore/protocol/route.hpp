@@ -2,7 +2,8 @@
 /// \file
 /// The one way to write a route of a role:
 ///
-///     Handling list_payments(const RouteContext& context, http::Request& request, PaymentsAfter wanted);
+///     Handling list_payments(const RouteContext& context, http::Request& request, PaymentsAfter wanted,
+///                            Answers<FoundPayments> reply);
 ///     ...
 ///     const auto route = routes.of(context);
 ///     route(get, "/v1/payments", {.access = administrator, .level = 8}, &list_payments);
@@ -14,6 +15,9 @@
 ///     any other record, or OrEmpty<record>     the body, as JSON
 ///     shop::ChangeTerms                        Idempotency-Key, If-Match, If-None-Match and Bookstore-Till
 ///     Checked<input>                           any of these; the handler decides when to refuse it
+///     Answers<record, status>                  nothing; it declares the answer, and makes it
+///
+/// docs/openapi.json takes the parameters, the body and the answer from these arguments.
 ///
 /// A handler is a function of the context, a member function of the context, or a lambda without the context.
 /// It returns a Reply, or as a coroutine Handling. A handler whose second argument is an http::Responder
@@ -23,6 +27,7 @@
 #include <bookstore/platform/http/problem.hpp>
 #include <bookstore/platform/http/router.hpp>
 #include <bookstore/platform/record/json_reader.hpp>
+#include <bookstore/platform/record/shape.hpp>
 #include <bookstore/shop/change_terms.hpp>
 
 namespace bookstore::roles {
@@ -54,6 +59,17 @@ struct Reply : Rejection {
         : Rejection(http::json_response(record::to_json(document), code)) {}
 };
 using Handling = boost::asio::awaitable<Reply>;
+
+/// Declares the JSON of a handler's successful answer. A handler that passes on JSON from elsewhere leaves
+/// this argument without a name.
+template <record::Record Document, int Status = 200>
+struct Answers {
+    static void declare(http::Documents& documents) {
+        documents.answer = &record::shape_of<Document>;
+        documents.status = Status;
+    }
+    Reply operator()(const Document& document) const { return Reply(document, Status); }
+};
 
 /// A body that the client may leave out instead of sending {}.
 template <record::Record Body>
@@ -98,6 +114,8 @@ Checked<Input> read_input(const http::Request& request) {
         return read_change_terms(request);
     } else if constexpr (requires { typename Input::error_type; }) {
         return Checked<Input>(boost::system::in_place_value, read_input<typename Input::value_type>(request));
+    } else if constexpr (requires { &Input::declare; }) {
+        return Input();
     } else if constexpr (requires { &Input::read; }) {
         return read_parameters<Input>(http::Parameters(request.query, request.captures));
     } else if constexpr (requires { typename Input::Given; }) {
@@ -164,8 +182,9 @@ private:
         return [this, context = std::move(context)](http::Verb verb, std::string pattern,
                                                     const RouteRules& rules, auto handler) {
             all.push_back({verb, std::move(pattern), bind(context, rules, handler), rules.access, rules.safe,
-                           rules.in_reserve, rules.body_bytes_max, nullptr,
-                           parameters_of(arguments_of(handler)), rules.any_query});
+                           rules.in_reserve, rules.body_bytes_max});
+            describe(all.back(), arguments_of(handler));
+            all.back().any_query = rules.any_query;
             all.back().in_api = all.back().pattern.starts_with("/v1/");
         };
     }
@@ -196,18 +215,22 @@ private:
     }
 
     template <typename Result, typename... Inputs>
-    static std::vector<http::Parameter> parameters_of(Arguments<Result, Inputs...>) {
-        std::vector<http::Parameter> listed;
-        (list_parameters<std::decay_t<Inputs>>(listed), ...);
-        return listed;
+    static void describe(http::Route& route, Arguments<Result, Inputs...>) {
+        (describe_input<std::decay_t<Inputs>>(route), ...);
     }
     template <typename Input>
-    static void list_parameters(std::vector<http::Parameter>& listed) {
+    static void describe_input(http::Route& route) {
         if constexpr (requires { typename Input::error_type; }) {
-            list_parameters<typename Input::value_type>(listed);
+            describe_input<typename Input::value_type>(route);
+        } else if constexpr (requires { &Input::declare; }) {
+            Input::declare(route.documents);
         } else if constexpr (requires { &Input::read; }) {
-            http::Parameters lister(listed);
+            http::Parameters lister(route.parameters);
             Input().read(lister);
+        } else if constexpr (requires { typename Input::Given; }) {
+            describe_input<typename Input::Given>(route);
+        } else if constexpr (record::Record<Input> && !std::is_same_v<Input, shop::ChangeTerms>) {
+            route.documents.body = &record::shape_of<Input>;
         }
     }
 

@@ -3,11 +3,9 @@
 /// \file
 /// The records that make an order an account (docs/design/checkout.md). ledger.hpp has their sums.
 
-#include <bookstore/shop/discounts.hpp>
+#include <bookstore/shop/settings.hpp>
 
 namespace bookstore::shop {
-
-using record::Word;
 
 /// Where money arrives and leaves.
 namespace money_method {

@@ -6,49 +6,17 @@
 
 #include <span>
 
-#include <bookstore/platform/record/boxed.hpp>
 #include <bookstore/shop/gift_cards.hpp>
 
 namespace bookstore::shop {
-
-using record::Boxed;
-using record::BoxedText;
-
-/// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
-enum class EntryNumber : std::uint64_t {};
-constexpr std::uint64_t number(EntryNumber n) {
-    return static_cast<std::uint64_t>(n);
-}
 
 constexpr base::WallTime later_by(base::WallTime time, std::int64_t seconds) {
     return base::WallTime{static_cast<std::int64_t>(static_cast<std::uint64_t>(time) +
                                                     static_cast<std::uint64_t>(seconds) * 1'000)};
 }
 
-namespace payment_method {
-inline constexpr std::array words{Word("later", 8), Word("stripe", 8)};
-inline constexpr std::string_view later = word(words, "later");
-inline constexpr std::string_view stripe = word(words, "stripe");
-} // namespace payment_method
-
 /// Ids that Stripe gives.
 inline constexpr record::Rules stripe_id_rules{.max = 255, .optional = true};
-
-/// The part of the settings that an order keeps when they change.
-struct Seller {
-    static constexpr record::Rules text{.max = 500}, text_lines{.max = 20};
-
-    std::string name = {};                ///< of the shop
-    std::vector<std::string> seller = {}; ///< the legal name and the address, in lines
-    std::string email = {}, phone = {}, tax_number = {};
-    static constexpr auto fields() {
-        return list(field("name", &Seller::name, {.min = 1, .max = 200}),
-                    field("seller", &Seller::seller, text_lines),
-                    field("email", &Seller::email, {.max = 254}), field("phone", &Seller::phone, {.max = 50}),
-                    field("tax_number", &Seller::tax_number, text));
-    }
-    bool operator==(const Seller&) const = default;
-};
 
 /// The settings of a checkout: a saved version, or else the seller in the frontend's file. Checkouts from
 /// below level 10 have neither.

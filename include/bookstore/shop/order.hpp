@@ -13,6 +13,13 @@
 
 namespace bookstore::shop {
 
+/// Of the journal: 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever
+/// used.
+enum class EntryNumber : std::uint64_t {};
+constexpr std::uint64_t number(EntryNumber n) {
+    return static_cast<std::uint64_t>(n);
+}
+
 /// 1, 2, 3, ... After the catalog group was restored or recovered, numbers jump to a multiple of 100,000;
 /// see following().
 enum class OrderNumber : std::uint64_t {};

@@ -5,9 +5,35 @@
 /// (docs/design/checkout.md).
 
 #include <bookstore/platform/record/json.hpp>
-#include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/discounts.hpp>
 
 namespace bookstore::shop {
+
+using record::Boxed;
+using record::BoxedText;
+using record::Word;
+
+namespace payment_method {
+inline constexpr std::array words{Word("later", 8), Word("stripe", 8)};
+inline constexpr std::string_view later = word(words, "later");
+inline constexpr std::string_view stripe = word(words, "stripe");
+} // namespace payment_method
+
+/// The part of the settings that an order keeps when they change.
+struct Seller {
+    static constexpr record::Rules text{.max = 500}, text_lines{.max = 20};
+
+    std::string name = {};                ///< of the shop
+    std::vector<std::string> seller = {}; ///< the legal name and the address, in lines
+    std::string email = {}, phone = {}, tax_number = {};
+    static constexpr auto fields() {
+        return list(field("name", &Seller::name, {.min = 1, .max = 200}),
+                    field("seller", &Seller::seller, text_lines),
+                    field("email", &Seller::email, {.max = 254}), field("phone", &Seller::phone, {.max = 50}),
+                    field("tax_number", &Seller::tax_number, text));
+    }
+    bool operator==(const Seller&) const = default;
+};
 
 /// Codes of ISO 3166, "EU" and "*". Among lines with one name, a code wins over "EU", and "EU" over "*".
 using Countries = std::vector<std::string>;

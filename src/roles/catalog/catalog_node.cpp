@@ -201,7 +201,7 @@ awaitable<base::result<shop::ShopId>> CatalogNode::offer_shop_id(shop::ShopId of
                                                                  base::TimePoint deadline) {
     if (!replica_.leading()) co_return Errc::not_leader;
     if (state_.shop_id().value == 0) {
-        std::string command = shop::encode(shop::CatalogCommand{shop::SetShopId{offered}});
+        std::string command = shop::EncodedCommand(shop::SetShopId{offered}).bytes;
         const auto applied = co_await replica_.propose(std::move(command), deadline);
         if (!applied) co_return applied.error();
         keeper_.note_shop_id();
@@ -284,7 +284,6 @@ Handling CatalogNode::update(http::Request& request, UpdatedItem wanted) {
     CO_TRY(body, read_forwarded_update(request));
     shop::Update& update = body;
     update.item = wanted.item;
-    shop::CatalogCommand command = std::move(update);
     const auto propose = [this, forwarded = body.order == 0](std::string bytes, base::TimePoint deadline,
                                                              cluster::Repeat) {
         return forwarded ? replica_.propose(std::move(bytes), deadline)
@@ -292,7 +291,7 @@ Handling CatalogNode::update(http::Request& request, UpdatedItem wanted) {
     };
     ShopLink link(context_, propose, [this] { return replica_.feature_level(); });
     const ChangeContext changes{link, [this] { return replica_.status().shortage; }};
-    Reply reply = co_await propose_change(changes, request, std::move(command));
+    Reply reply = co_await propose_change(changes, request, std::move(update));
     if (reply.status == 200)
         reply.body = record::to_json(json::Books{{record::own_json<shop::OriginalBook>(reply.body)}});
     co_return reply;

@@ -107,13 +107,13 @@ private:
         if (!view) co_return self->complete(base::Errc::outcome_unknown);
         const shop::ShopDay day = self->confirms_embargo_ ? shop::after_every_embargo
                                                           : handler.link_.today((*view)->settings.time_zone);
-        auto command = purchase_command(self->purchase, handler.context_.scheduler.wall_now(), day);
+        shop::EncodedCommand command(
+            shop::encode(purchase_command(self->purchase, handler.context_.scheduler.wall_now(), day)));
         auto outcome = co_await handler.link_.propose(std::move(command), self->last_deadline);
         if (!outcome) co_return self->complete(base::Errc::outcome_unknown);
-        if (std::holds_alternative<shop::NeedsConfirmation>(*outcome))
-            co_return self->refuse(change_response(*outcome, 0));
+        if (outcome->is<shop::NeedsConfirmation>()) co_return self->refuse(change_response(*outcome, 0));
 
-        const Answer answer = purchase_answer(self->purchase, *outcome);
+        const Answer answer = purchase_answer(self->purchase, outcome->variant());
         if (!answer || answer->result != PurchaseAnswer::Result::repeated) co_return self->complete(answer);
         co_await answer_from_order(self, *answer);
     }

@@ -9,18 +9,12 @@ namespace {
 
 constexpr base::Duration level_check_interval = base::milliseconds(10);
 
-shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
-    shop::ChangeTerms* terms = nullptr;
-    const auto find = [&](auto& specific) {
-        if constexpr (requires { specific.terms; }) terms = &specific.terms;
-    };
-    std::visit(find, command);
-    INVARIANT(terms != nullptr);
-    return *terms;
+shop::ChangeTerms& terms_of(BookChange& command) {
+    return std::visit([](auto& specific) -> shop::ChangeTerms& { return specific.terms; }, command);
 }
 
 /// Returns the refusal when the headers of the request do not fit the command.
-Checked<void> set_terms(const ChangeContext& context, http::Request& request, shop::CatalogCommand& command) {
+Checked<void> set_terms(const ChangeContext& context, http::Request& request, BookChange& command) {
     const bool conditional =
         std::holds_alternative<shop::Update>(command) || std::holds_alternative<shop::EditBook>(command);
     if (!conditional) // a new book has none of the excluded versions
@@ -45,7 +39,7 @@ Checked<void> set_terms(const ChangeContext& context, http::Request& request, sh
 
 /// A change of only the stock's delta and the cost is an Update. A repeated request must give the same
 /// command as in earlier releases, or its key would not match.
-void use_oldest_command(shop::CatalogCommand& command) {
+void use_oldest_command(BookChange& command) {
     const auto* edit = std::get_if<shop::EditBook>(&command);
     const auto is_old = [](const std::string& member) { return member == "delta" || member == "cost"; };
     if (edit == nullptr || !std::ranges::all_of(edit->patch.members, is_old)) return;
@@ -56,9 +50,8 @@ void use_oldest_command(shop::CatalogCommand& command) {
 
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
 /// out when the read fails, or when a later change has replaced it.
-boost::asio::awaitable<void> add_description(const ChangeContext& context,
-                                             const shop::CatalogCommand& command, shop::Updated& updated,
-                                             base::TimePoint deadline) {
+boost::asio::awaitable<void> add_description(const ChangeContext& context, const BookChange& command,
+                                             shop::Updated& updated, base::TimePoint deadline) {
     const auto take = [&](const std::string& text) {
         if (shop::description_hash(text) == updated.description_hash) updated.book.description = text;
     };
@@ -91,7 +84,7 @@ Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base:
 
 } // namespace
 
-Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
+Handling propose_change(const ChangeContext& context, http::Request& request, BookChange command,
                         bool dry_run, shop::Questions confirmed) {
     use_oldest_command(command);
     // A new frontend learns the level from its first heartbeats. missing_level() needs it.
@@ -113,7 +106,8 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
     if (undoes) terms.key.clear();
     const auto repeat = terms.key.empty() && !undoes ? cluster::Repeat::if_refused : cluster::Repeat::always;
     for (bool first = true;; first = false) {
-        std::string bytes = shop::encode(command);
+        std::string bytes =
+            std::visit([](const auto& specific) { return shop::EncodedCommand(specific).bytes; }, command);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
         if (dry_run) {
             CO_TRY(outcome, co_await context.link.ask(method::preview_import, bytes, request.deadline));
@@ -131,7 +125,7 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
         }
         if (first && prepare_second_attempt(request, applied->outcome, terms)) continue;
 
-        auto* updated = std::get_if<shop::Updated>(&applied->outcome);
+        auto* updated = applied->outcome.get<shop::Updated>();
         if (updated != nullptr && updated->description_hash != 0)
             co_await add_description(context, command, *updated, request.deadline);
         auto response = change_response(applied->outcome, applied->version);

@@ -22,9 +22,13 @@ struct ChangeContext {
     std::function<std::string()> time_zone = {}; ///< of the shop
 };
 
+using BookChange =
+    std::variant<shop::Update, shop::AddBook, shop::EditBook, shop::ChangeStock, shop::ImportBooks,
+                 shop::UndoImport, shop::OrderFromSupplier, shop::ReturnToSupplier>;
+
 /// Gives `command` the terms of the request, and proposes it. Without a key, a change is repeated only when
 /// it certainly had no effect. `dry_run`: only previews an import.
-Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
+Handling propose_change(const ChangeContext& context, http::Request& request, BookChange command,
                         bool dry_run = false, shop::Questions confirmed = {});
 
 } // namespace bookstore::roles

@@ -28,7 +28,7 @@ boost::asio::awaitable<bool> OrderNumbers::confirm(shop::OrderNumber first) {
     if (shop::number(first) == 0) co_return true;
     const shop::ConfirmSales sales{replica.state().recorded(first, ranges_per_command)};
     if (sales.recorded.empty()) co_return true;
-    std::string command = encode(shop::CatalogCommand{sales});
+    std::string command = shop::EncodedCommand(sales).bytes;
     const auto applied = co_await propose(std::move(command));
     co_return applied.has_value();
 }

@@ -26,17 +26,17 @@ struct EntrySettings {
 };
 
 /// The error that an outcome stands for.
-base::result<void> failure_in(const shop::CatalogOutcome& outcome) {
-    if (std::holds_alternative<shop::NotReady>(outcome)) return base::Errc::not_ready;
-    if (std::holds_alternative<shop::MemoryFull>(outcome)) return base::Errc::overloaded;
-    if (std::holds_alternative<shop::InvalidCommand>(outcome)) return base::Errc::invalid_argument;
+base::result<void> failure_in(const shop::Outcome& outcome) {
+    if (outcome.is<shop::NotReady>()) return base::Errc::not_ready;
+    if (outcome.is<shop::MemoryFull>()) return base::Errc::overloaded;
+    if (outcome.is<shop::InvalidCommand>()) return base::Errc::invalid_argument;
     return {};
 }
 
 /// Released programs lack two outcomes: CustomerNeeded travels as Outdated, and other settings as NotReady.
-ShopLink::PricedOutcome priced_outcome(shop::CatalogOutcome received) {
-    if (std::holds_alternative<shop::Outdated>(received)) return {shop::CustomerNeeded{}};
-    const bool other_settings = std::holds_alternative<shop::NotReady>(received);
+ShopLink::PricedOutcome priced_outcome(shop::Outcome received) {
+    if (received.is<shop::Outdated>()) return {shop::Outcome(shop::CustomerNeeded{})};
+    const bool other_settings = received.is<shop::NotReady>();
     return {std::move(received), other_settings};
 }
 
@@ -78,13 +78,13 @@ Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint d
                                           cluster::Repeat repeat) {
     if (missing_level(command)) co_return base::Errc::not_ready;
     CO_TRY(applied, co_await send_(std::move(command), deadline, repeat));
-    CO_TRY(outcome, shop::decode_catalog_outcome(applied.outcome));
+    CO_TRY(outcome, shop::Outcome::decode(applied.outcome));
     co_return Decision{std::move(outcome), applied.version};
 }
 
-Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
-                                             cluster::Repeat repeat) {
-    CO_TRY(decided, co_await decide(shop::encode(command), deadline, repeat));
+Call<shop::Outcome> ShopLink::propose(shop::EncodedCommand command, base::TimePoint deadline,
+                                      cluster::Repeat repeat) {
+    CO_TRY(decided, co_await decide(std::move(command.bytes), deadline, repeat));
     CO_CHECK(failure_in(decided.outcome));
     co_return std::move(decided.outcome);
 }
@@ -95,7 +95,7 @@ Call<ShopLink::PricedOutcome> ShopLink::quote(QuoteRequest wanted, base::TimePoi
 }
 
 Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, base::TimePoint deadline) {
-    const std::string bytes = shop::encode(shop::CatalogCommand(command));
+    const std::string bytes = shop::EncodedCommand(command).bytes;
     if (missing_level(bytes)) co_return base::Errc::not_ready;
     base::result<std::string> answer = std::string();
     const auto& checkout = command.checkout;
@@ -103,15 +103,15 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
         answer = co_await trials_.call(bytes, deadline);
     if (answer && answer->empty()) answer = co_await reserves_.call(bytes, deadline);
     if (!answer) co_return answer.error();
-    CO_TRY(outcome, shop::decode_catalog_outcome(*answer));
-    if (const auto* sold = std::get_if<shop::AlreadySold>(&outcome)) {
+    CO_TRY(outcome, shop::Outcome::decode(*answer));
+    if (const auto* sold = outcome.get<shop::AlreadySold>()) {
         const RecallReservation ordered{{}, sold->number};
         auto found = co_await ask(method::recall_reservation, ordered, deadline);
         // Empty after a gap in the journal. A refusal would make the client order again.
         if (!found || found->reservations.empty()) co_return base::Errc::outcome_unknown;
-        outcome = shop::KeyReused{};
+        outcome = shop::Outcome(shop::KeyReused{});
         if (command.has_made(found->reservations.front()))
-            outcome = shop::Reserved{std::move(found->reservations.front())};
+            outcome = shop::Outcome(shop::Reserved{std::move(found->reservations.front())});
     }
     PricedOutcome priced = priced_outcome(std::move(outcome));
     if (!priced.other_settings) CO_CHECK(failure_in(priced.outcome));
@@ -148,11 +148,10 @@ Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted, bas
 
 Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::TimePoint deadline) {
     const FindReservations wanted{command.id};
-    shop::CatalogCommand proposed = std::move(command);
-    CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
-    if (auto* reserved = std::get_if<shop::Reserved>(&outcome)) co_return std::move(reserved->reservation);
+    CO_TRY(outcome, co_await propose(command, deadline));
+    if (auto* reserved = outcome.get<shop::Reserved>()) co_return std::move(reserved->reservation);
     CO_TRY(ordered, co_await find(wanted, deadline));
-    const bool is_asked = std::holds_alternative<shop::NeedsConfirmation>(outcome);
+    const bool is_asked = outcome.is<shop::NeedsConfirmation>();
     if (ordered.empty() || (ordered.front().is_open() && !is_asked)) co_return base::Errc::not_found;
     co_return std::move(ordered.front());
 }
@@ -162,7 +161,7 @@ Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline)
     return ask(method::read_order, wanted, deadline);
 }
 
-Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
+Call<shop::Outcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
     const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
     const bool undoes = command.action == shop::ChangeOrder::Action::undo ||
                         command.action == shop::ChangeOrder::Action::undo_refund;
@@ -177,9 +176,8 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
         command.seen = found->seen;
         command.customer_erased = found->erased;
         if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;
-        shop::CatalogCommand proposed = command;
-        auto outcome = co_await propose(std::move(proposed), deadline, repeat);
-        if (!outcome || !std::holds_alternative<shop::Outdated>(*outcome)) co_return outcome;
+        auto outcome = co_await propose(command, deadline, repeat);
+        if (!outcome || !outcome->is<shop::Outdated>()) co_return outcome;
     }
     co_return base::Errc::not_ready;
 }
@@ -233,9 +231,8 @@ Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expire
             payment.hold = expiry < expires_at || expiry >= shop::later_by(expires_at, 1);
         }
         payment.at = context_.scheduler.wall_now();
-        shop::CatalogCommand proposed = payment;
-        CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
-        if (!std::holds_alternative<shop::Outdated>(outcome)) co_return confirmed;
+        CO_TRY(outcome, co_await propose(payment, deadline));
+        if (!outcome.is<shop::Outdated>()) co_return confirmed;
     }
     co_return base::Errc::not_ready;
 }

@@ -47,19 +47,19 @@ public:
     /// Today in `time_zone`, for a command.
     shop::ShopDay today(const std::string& time_zone) const;
     struct Decision {
-        shop::CatalogOutcome outcome;
+        shop::Outcome outcome;
         std::uint64_t version = 0; ///< of the catalog, with the command applied
     };
     /// Proposes an encoded command. not_ready while its level is missing.
     Call<Decision> decide(std::string command, base::TimePoint deadline, cluster::Repeat repeat);
     /// The same. NotReady, MemoryFull and InvalidCommand become the errors not_ready, overloaded and
     /// invalid_argument.
-    Call<shop::CatalogOutcome> propose(shop::CatalogCommand command, base::TimePoint deadline,
-                                       cluster::Repeat repeat = cluster::Repeat::always);
+    Call<shop::Outcome> propose(shop::EncodedCommand command, base::TimePoint deadline,
+                                cluster::Repeat repeat = cluster::Repeat::always);
 
     /// The outcome of a quote or a checkout, whose prices come from one version of the settings.
     struct PricedOutcome {
-        shop::CatalogOutcome outcome;
+        shop::Outcome outcome;
         /// The catalog has other settings. One that is not ready looks the same, so try again only with newer
         /// ones.
         bool other_settings = false;
@@ -83,7 +83,7 @@ public:
     Call<shop::Settings> settings_for(shop::OrderView order, shop::Settings current,
                                       base::TimePoint deadline);
     /// Reads the order into the command and proposes it. not_found: there is no such order.
-    Call<shop::CatalogOutcome> change(shop::ChangeOrder command, base::TimePoint deadline);
+    Call<shop::Outcome> change(shop::ChangeOrder command, base::TimePoint deadline);
 
     /// Sets `items`, `seen` and `at`, and proposes the command unless the payment is known. Afterwards the
     /// payment is an order or a stray payment. Also sets `hold` unless the journal has the checkout, which

@@ -24,6 +24,12 @@ constexpr base::Duration copy_interval = base::milliseconds(500);
 constexpr std::uint64_t confirmed_at_once = 1'000;
 constexpr std::size_t handed_over_max = 500, recalled_at_once = 50;
 
+template <typename T>
+bool is_outcome(std::string_view bytes) {
+    const auto outcome = shop::Outcome::decode(bytes);
+    return outcome && outcome->is<T>();
+}
+
 } // namespace
 
 JournalCopier::JournalCopier(const NodeContext& context, OrderReplica& replica,
@@ -146,12 +152,11 @@ awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits
                                &shop::LineFacts::waiting);
     }
     change.is_last_page = recalls && orders.size() < recalled_at_once;
-    std::string command = shop::encode(shop::CatalogCommand(std::move(change)));
+    std::string command = shop::EncodedCommand(change).bytes;
     const auto applied = co_await numbers_.propose(std::move(command));
     if (!applied && applied.error() != base::Errc::overloaded) co_return;
-    const bool wants_more =
-        applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Outdated{}});
-    if (!wants_more && (!applied || applied->outcome != shop::encode(shop::CatalogOutcome{shop::Done{}})))
+    const bool wants_more = applied && is_outcome<shop::Outdated>(applied->outcome);
+    if (!wants_more && (!applied || !is_outcome<shop::Done>(applied->outcome)))
         co_return report("the catalog refuses a command");
     rules_level_ = level;
     recalled_.reset();
@@ -185,24 +190,24 @@ awaitable<bool> JournalCopier::keep_up(FetchJournalAnswer catalog) {
     if (number(cursor.number) > confirmed &&
         (now >= next_confirmation_ || number(cursor.number) - confirmed >= confirmed_at_once)) {
         next_confirmation_ = now + copy_interval;
-        shop::CatalogCommand confirm = shop::ConfirmJournal{cursor};
-        co_await propose(std::move(confirm));
+        const shop::ConfirmJournal confirm{cursor};
+        co_await propose(confirm);
     }
     if (!catalog.journal.opening || catalog.waiting || cursor != catalog.journal.head) co_return true;
-    shop::CatalogCommand open = shop::OpenStock{context_.scheduler.wall_now()};
-    co_return co_await propose(std::move(open));
+    const shop::OpenStock open{context_.scheduler.wall_now()};
+    co_return co_await propose(open);
 }
 
 awaitable<bool> JournalCopier::start_journal(FetchJournalAnswer catalog) {
     if (catalog.waiting && !numbers_.is_new_shop(catalog.last_order))
         co_return co_await resume(std::move(catalog)) != shop::EntryNumber{};
     replication::PackedStrings commands;
-    if (catalog.waiting) commands.add(shop::encode(shop::ContinueOrders{shop::OrderNumber{1}}));
-    commands.add(shop::encode(shop::StartJournal{context_.scheduler.wall_now()}));
+    if (catalog.waiting) commands.add(shop::EncodedCommand(shop::ContinueOrders{shop::OrderNumber{1}}).bytes);
+    commands.add(shop::EncodedCommand(shop::StartJournal{context_.scheduler.wall_now()}).bytes);
     const auto applied = co_await propose_all_to(catalog_, catalog_group_methods, std::move(commands),
                                                  deadline(), cluster::Repeat::if_refused);
-    const bool started = applied && *std::next(applied->outcomes.begin(), catalog.waiting ? 1 : 0) ==
-                                        shop::encode(shop::CatalogOutcome{shop::Done{}});
+    const bool started =
+        applied && is_outcome<shop::Done>(*std::next(applied->outcomes.begin(), catalog.waiting ? 1 : 0));
     if (started) base::log::info("the journal has started");
     if (!applied && applied.error() == base::Errc::overloaded) report("the catalog refuses to start it");
     co_return started;
@@ -221,9 +226,8 @@ awaitable<shop::EntryNumber> JournalCopier::resume(FetchJournalAnswer catalog) {
     const shop::EntryNumber first{
         std::max(static_cast<std::uint64_t>(ms) * 1'000,
                  number(std::max(cursor_.number, catalog.journal.head.number)) + margin)};
-    shop::CatalogCommand command =
-        shop::ResumeJournal{cursor_, catalog.journal.restored, first, next_order, now};
-    const bool resumed = co_await propose(std::move(command));
+    const shop::ResumeJournal command{cursor_, catalog.journal.restored, first, next_order, now};
+    const bool resumed = co_await propose(command);
     if (!resumed) co_return shop::EntryNumber{};
     base::log::info("the journal continues after a restore or a recovery",
                     {{"kept", number(cursor_.number)}, {"next", number(first)}});
@@ -270,8 +274,8 @@ awaitable<base::result<void>> JournalCopier::hand_over(shop::Cursor after) {
     // With their lines, the entries may not fit one command any more.
     while (entries.size() > 1 && record::encode(entries).size() > 2 * shop::JournalPage::bytes_max)
         entries.resize(entries.size() / 2);
-    shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
-    const bool taken = co_await propose(std::move(command));
+    const shop::TakeOver command{after, std::move(entries)};
+    const bool taken = co_await propose(command);
     co_return taken ? base::result<void>() : base::Errc::outcome_unknown;
 }
 
@@ -315,9 +319,9 @@ awaitable<bool> JournalCopier::follow(shop::JournalPage page) {
     co_return applied && applied->outcome == shop::encode(shop::OrderOutcome{shop::Done{}});
 }
 
-awaitable<bool> JournalCopier::propose(shop::CatalogCommand command) {
-    const auto applied = co_await numbers_.propose(shop::encode(command));
-    const bool done = applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
+awaitable<bool> JournalCopier::propose(shop::EncodedCommand command) {
+    const auto applied = co_await numbers_.propose(std::move(command.bytes));
+    const bool done = applied && is_outcome<shop::Done>(applied->outcome);
     // Without a leader, the next call waits for one anyway.
     if (!done && (applied || applied.error() == base::Errc::overloaded))
         report("the catalog refuses a command");

@@ -36,7 +36,7 @@ private:
     boost::asio::awaitable<bool> close_gap(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> follow(shop::JournalPage page);
     boost::asio::awaitable<bool> record_orders(std::vector<std::string> entries);
-    boost::asio::awaitable<bool> propose(shop::CatalogCommand command);
+    boost::asio::awaitable<bool> propose(shop::EncodedCommand command);
 
     /// Gives the catalog the next entries that it lacks. not_found: the group's journal does not continue the
     /// catalog's.

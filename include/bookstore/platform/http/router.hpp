@@ -16,6 +16,10 @@ namespace bookstore::base {
 class Scheduler;
 }
 
+namespace bookstore::record {
+struct Shape;
+}
+
 namespace bookstore::http {
 
 class TokenGuard;
@@ -83,6 +87,12 @@ enum class Access {
     cluster,       ///< the processes of the cluster
 };
 
+/// The JSON that a route takes and gives, for the description of the API. Null: none, or not declared.
+struct Documents {
+    const record::Shape *body = nullptr, *answer = nullptr;
+    int status = 0; ///< of the answer
+};
+
 struct Route {
     Verb verb;
     /// "/v1/books/{id}": a {name} matches one non-empty segment. "/v1/books?topic&limit" also adds
@@ -106,6 +116,7 @@ struct Route {
     bool in_api = false;     ///< the first segment of its path belongs to an API
     bool for_buyers = false; ///< served first: a reader can repeat a request, but a buyer who waits may leave
     bool limits_clients = false; ///< the handler reads Request::client
+    Documents documents = {};
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.

@@ -86,26 +86,24 @@ awaitable<base::result<FoundStrayPayments>> ReservationService::find_payments(Fi
     co_return found;
 }
 
-awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteRequest wanted,
-                                                                        base::TimePoint deadline) {
+Call<shop::Outcome> ReservationService::quote(QuoteRequest wanted, base::TimePoint deadline) {
     CO_CHECK(co_await confirm_leadership(replica_, deadline));
     const shop::Settings* saved = replica_.state().settings();
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
-        co_return shop::CatalogOutcome(shop::NotReady());
-    co_return replica_.state().quote_checkout(wanted.lines, {.method = "",
-                                                             .delivery = "",
-                                                             .tariff = wanted.tariff,
-                                                             .rest_min = wanted.rest_min,
-                                                             .day = wanted.day,
-                                                             .costs = wanted.costs,
-                                                             .waits = wanted.waits,
-                                                             .terms = wanted.terms});
+        co_return shop::Outcome(shop::NotReady());
+    co_return shop::Outcome(replica_.state().quote_checkout(wanted.lines, {.method = "",
+                                                                           .delivery = "",
+                                                                           .tariff = wanted.tariff,
+                                                                           .rest_min = wanted.rest_min,
+                                                                           .day = wanted.day,
+                                                                           .costs = wanted.costs,
+                                                                           .waits = wanted.waits,
+                                                                           .terms = wanted.terms}));
 }
 
-Call<shop::CatalogOutcome> ReservationService::quote_sale(shop::SellAtCounter sale,
-                                                          base::TimePoint deadline) {
+Call<shop::Outcome> ReservationService::quote_sale(shop::SellAtCounter sale, base::TimePoint deadline) {
     CO_CHECK(co_await confirm_leadership(replica_, deadline));
-    co_return replica_.state().quote(sale);
+    co_return shop::Outcome(replica_.state().quote(sale));
 }
 
 /// Confirms no leadership. After a wrong answer the log refuses the checkout, as it does when another

@@ -27,11 +27,10 @@ private:
                                                                  base::TimePoint deadline);
     boost::asio::awaitable<base::result<FoundStrayPayments>> find_payments(FindStrayPayments wanted,
                                                                            base::TimePoint deadline);
-    boost::asio::awaitable<base::result<shop::CatalogOutcome>> quote(QuoteRequest wanted,
-                                                                     base::TimePoint deadline);
+    boost::asio::awaitable<base::result<shop::Outcome>> quote(QuoteRequest wanted, base::TimePoint deadline);
 
     Call<Encoded> try_checkouts(Encoded commands, base::TimePoint);
-    Call<shop::CatalogOutcome> quote_sale(shop::SellAtCounter sale, base::TimePoint deadline);
+    Call<shop::Outcome> quote_sale(shop::SellAtCounter sale, base::TimePoint deadline);
     Call<Overdue> find_overdue(NoRequest, base::TimePoint deadline);
 
     struct Due {

@@ -35,13 +35,12 @@ Handling edit_book(const RouteContext& context, http::Request& request, BookQuer
                    record::Patch<shop::BookEdit> patch) {
     shop::EditBook edit{shop::ItemId{book.item}, std::move(patch)};
     if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
-    shop::CatalogCommand command = std::move(edit);
-    co_return co_await propose_change(context.changes, request, std::move(command));
+    co_return co_await propose_change(context.changes, request, std::move(edit));
 }
 
-Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change) {
-    shop::CatalogCommand command = std::move(change);
-    co_return co_await propose_change(context.changes, request, std::move(command));
+Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change,
+                      Answers<shop::StockChanged>) {
+    co_return co_await propose_change(context.changes, request, std::move(change));
 }
 
 struct ExportPosition {
@@ -49,7 +48,8 @@ struct ExportPosition {
     void read(http::Parameters& given) { read_after(given, after, "an item number"); }
 };
 
-Handling export_books(const RouteContext& context, http::Request& request, ExportPosition position) {
+Handling export_books(const RouteContext& context, http::Request& request, ExportPosition position,
+                      Answers<json::BookPage>) {
     CO_TRY(page, co_await context.link.ask(method::export_books, position.after, request.deadline));
     co_return http::json_response(std::move(page)).with("Cache-Control", "no-store");
 }

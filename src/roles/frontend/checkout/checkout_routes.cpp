@@ -88,7 +88,7 @@ Checked<void> check_code(const RouteContext& context, const http::Request& reque
         return too_many_codes(wait);
     if (settings.find_code(code, static_cast<std::int64_t>(context.link.today(settings.time_zone))) ==
         nullptr)
-        return change_response(shop::CodeRefused::as(shop::CodeRefused::unknown), 0);
+        return refusal_response(shop::CodeRefused::as(shop::CodeRefused::unknown));
     context.wrong_codes.forgive(client, now);
     return {};
 }
@@ -149,14 +149,14 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
     }
 
     CO_TRY(priced, co_await context.link.quote(wanted, request.deadline));
-    const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
+    const auto* quoted = priced.outcome.get<shop::Quoted>();
     // A discount gives way to Stripe's minimum, unless the card leaves nothing for Stripe.
     const bool is_too_small = quoted != nullptr && quoted->quote.total > 0 && quoted->quote.total < rest_min;
     if (is_too_small && wanted.terms && (!card || card->balance < rest_min)) {
         wanted.rest_min = rest_min;
         CO_TRY(raised, co_await context.link.quote(wanted, request.deadline));
         priced = std::move(raised);
-        quoted = std::get_if<shop::Quoted>(&priced.outcome);
+        quoted = priced.outcome.get<shop::Quoted>();
     }
     if (quoted == nullptr) co_return Attempt(pricing_refusal(context, priced.outcome), priced.other_settings);
     json::ShownQuote shown = shown_quote(quoted->quote);
@@ -167,7 +167,8 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
     co_return shown;
 }
 
-Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body) {
+Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body,
+                      Answers<json::ShownQuote>) {
     return under_current_settings(context, request.deadline,
                                   [&, body = std::move(body)](const shop::Settings& settings) {
                                       return quote_under(context, settings, body, request);
@@ -426,7 +427,7 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
         if (id) terms.customer = *id; // a refusal must not hide a checkout that exists
     }
     auto priced = co_await context.link.reserve(command, deadline);
-    if (priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome)) {
+    if (priced && priced->outcome.is<shop::CustomerNeeded>()) {
         const auto id = co_await store_customer(context, customer, deadline);
         if (!id && id.error().status == 429)
             co_return co_await refuse_checkout(context, wanted, command, command.key, customer, id.error(),
@@ -445,15 +446,14 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
         known = {customer, terms.customer};
         co_return Attempt(base::Errc::not_ready, true);
     }
-    const shop::CatalogOutcome& outcome = priced->outcome;
-    const auto* reserved = std::get_if<shop::Reserved>(&outcome);
+    const shop::Outcome& outcome = priced->outcome;
+    const auto* reserved = outcome.get<shop::Reserved>();
     if (reserved == nullptr) allowance = 0;
     const bool uses_data = reserved != nullptr && reserved->reservation.checkout &&
                            reserved->reservation.checkout->customer == terms.customer;
     if (!uses_data) co_await mark_refused(context, customer, terms.customer, deadline);
     // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.
-    if (std::holds_alternative<shop::KeyReused>(outcome) &&
-        (wanted.delivery.empty() || wanted.payment.empty())) {
+    if (outcome.is<shop::KeyReused>() && (wanted.delivery.empty() || wanted.payment.empty())) {
         CO_TRY(earlier, co_await earlier_checkout(context, wanted, command.key, deadline));
         if (earlier)
             co_return co_await repeat_checkout(context, wanted, *earlier, std::move(customer), deadline);
@@ -615,13 +615,14 @@ Handling give_up_checkout(const RouteContext& context, http::Request& request, R
                             "checkout-state");
 }
 
-Handling list_checkouts(const RouteContext& context, http::Request& request, CheckoutsAfter wanted) {
+Handling list_checkouts(const RouteContext& context, http::Request& request, CheckoutsAfter wanted,
+                        Answers<json::CheckoutPage> reply) {
     CO_TRY(found, co_await context.link.find(wanted, request.deadline));
     json::CheckoutPage page;
     for (const shop::Reservation& checkout : found)
         page.checkouts.push_back(shown_checkout(request, checkout));
     if (found.size() == FindReservations::count_max) page.next = found.back().id;
-    co_return page;
+    co_return reply(page);
 }
 
 } // namespace

@@ -26,7 +26,8 @@ Checking<void> admit_buyer(const RouteContext& context, const http::Request& req
 }
 
 Handling create_reservation(const RouteContext& context, http::Request& request,
-                            Checked<shop::ChangeTerms> terms, Checked<json::NewReservation> body) {
+                            Checked<shop::ChangeTerms> terms, Checked<json::NewReservation> body,
+                            Answers<json::ShownReservation, 201> reply) {
     CO_CHECK(co_await admit_buyer(context, request));
     if (!terms) co_return terms.error();
     CO_TRY(reserve, std::move(body));
@@ -35,12 +36,29 @@ Handling create_reservation(const RouteContext& context, http::Request& request,
     auto priced = co_await context.link.reserve(reserve, request.deadline);
     if (priced && priced->other_settings) priced = base::Errc::not_ready;
     if (!priced) co_return change_failure(priced.error(), true).with("Idempotency-Key", key);
-    const auto* reserved = std::get_if<shop::Reserved>(&priced->outcome);
+    const auto* reserved = priced->outcome.get<shop::Reserved>();
     if (reserved == nullptr) co_return pricing_refusal(context, priced->outcome);
     const shop::Reservation& made = reserved->reservation;
-    co_return Reply(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}, 201)
+    co_return reply(json::ShownReservation{made.key, made.lines, made.total, made.expires_at})
         .with("Location", "/v1/reservations/" + http::percent_encode(made.key))
         .with("Idempotency-Key", made.key);
+}
+
+/// "12.50 EUR"
+std::string amount_text(const RouteContext& context, std::int64_t amount) {
+    const std::string& currency = context.config.currency;
+    return shop::csv_price(amount, base::decimals_of(currency)) + " " + currency;
+}
+
+http::Response total_changed(const RouteContext& context, const shop::TotalChanged& changed,
+                             const shop::Tariff& tariff = {}) {
+    const std::int64_t total =
+        changed.total.value_or(shop::total_of(changed.lines) + tariff.shipping_for(changed.lines));
+    return http::problem(
+        409,
+        "The total is " + amount_text(context, total) +
+            ", not the expected one; nothing was taken. To accept this total, use a new Idempotency-Key.",
+        "total-changed", record::to_members(changed) + R"(,"total":)" + std::to_string(total));
 }
 
 /// Returns the reservation as it is after the action.
@@ -59,7 +77,7 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
     if (reservation.checkout)
         co_return http::problem(409, "This key is that of a checkout; use /v1/checkouts.", "checkout-state");
     if (named.expected_total && named.expected_total != reservation.total)
-        co_return pricing_refusal(context, shop::TotalChanged{reservation.lines, reservation.total});
+        co_return total_changed(context, {reservation.lines, reservation.total});
     if (!reservation.is_open()) co_return reservation;
     auto command = shop::ChangeReservation::of(action, reservation, author_of(context.node, request));
     CO_TRY(changed, co_await context.link.change(command, request.deadline));
@@ -71,7 +89,7 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
                       ? shop::after_every_embargo
                       : context.link.today(view->settings.time_zone);
     CO_TRY(outcome, co_await context.link.propose(command, request.deadline));
-    if (std::holds_alternative<shop::NeedsConfirmation>(outcome)) co_return change_response(outcome, 0);
+    if (outcome.is<shop::NeedsConfirmation>()) co_return change_response(outcome, 0);
     CO_TRY(bought, co_await context.link.find(wanted, request.deadline));
     if (bought.empty() || bought.front().is_open()) co_return base::Errc::outcome_unknown;
     co_return std::move(bought.front());
@@ -117,29 +135,17 @@ http::Handler reserved_order_handler(const Routes& routes, const RouteContext& c
     return routes.bind(&context, for_customers, &buy_reservation);
 }
 
-http::Response pricing_refusal(const RouteContext& context, const shop::CatalogOutcome& outcome,
+http::Response pricing_refusal(const RouteContext& context, const shop::Outcome& outcome,
                                const shop::Tariff& tariff) {
-    const std::string& currency = context.config.currency;
-    const auto text_of = [&](std::int64_t amount) {
-        return shop::csv_price(amount, base::decimals_of(currency)) + " " + currency;
-    };
+    if (const auto* changed = outcome.get<shop::TotalChanged>())
+        return total_changed(context, *changed, tariff);
+    const auto* code = outcome.get<shop::CodeRefused>();
+    if (code == nullptr || code->minimum == 0) return change_response(outcome, 0);
 
-    if (const auto* code = std::get_if<shop::CodeRefused>(&outcome); code != nullptr && code->minimum > 0) {
-        shop::Refusal refusal = code->refusal();
-        refusal.detail = "The discount code needs eligible books worth at least " + text_of(code->minimum) +
-                         "; nothing was ordered.";
-        return refusal_response(refusal, record::to_members(*code));
-    }
-
-    const auto* changed = std::get_if<shop::TotalChanged>(&outcome);
-    if (changed == nullptr) return change_response(outcome, 0);
-    const std::int64_t total =
-        changed->total.value_or(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines));
-    return http::problem(
-        409,
-        "The total is " + text_of(total) +
-            ", not the expected one; nothing was taken. To accept this total, use a new Idempotency-Key.",
-        "total-changed", record::to_members(*changed) + R"(,"total":)" + std::to_string(total));
+    shop::Refusal refusal = code->refusal();
+    refusal.detail = "The discount code needs eligible books worth at least " +
+                     amount_text(context, code->minimum) + "; nothing was ordered.";
+    return refusal_response(refusal, record::to_members(*code));
 }
 
 } // namespace bookstore::roles::frontend

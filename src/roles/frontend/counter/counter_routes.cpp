@@ -17,7 +17,7 @@ struct SaleOptions {
 
 Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {
     CO_TRY(outcome, co_await context.link.ask(method::quote_sale, sale, deadline));
-    const auto* quoted = std::get_if<shop::Quoted>(&outcome);
+    const auto* quoted = outcome.get<shop::Quoted>();
     if (quoted == nullptr) co_return pricing_refusal(context, outcome);
     shop::CheckoutTerms terms;
     terms.sale.emplace().lines = quoted->quote.facts;
@@ -31,12 +31,11 @@ Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base:
 
 Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCounter sale,
                                     base::TimePoint deadline) {
-    shop::CatalogCommand command = sale;
-    const auto outcome = co_await context.link.propose(std::move(command), deadline);
+    const auto outcome = co_await context.link.propose(sale, deadline);
     if (!outcome) co_return change_failure(outcome.error(), true);
-    if (const auto* sold = std::get_if<shop::Sold>(&*outcome); sold != nullptr && sold->completed)
+    if (const auto* sold = outcome->get<shop::Sold>(); sold != nullptr && sold->completed)
         co_return *sold->completed;
-    const auto* repeated = std::get_if<shop::AlreadySold>(&*outcome);
+    const auto* repeated = outcome->get<shop::AlreadySold>();
     if (repeated == nullptr) co_return pricing_refusal(context, *outcome);
     const RecallReservation ordered{{}, repeated->number};
     const auto found = co_await context.link.ask(method::recall_reservation, ordered, deadline);
@@ -54,8 +53,7 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
 }
 
 Handling sell_cards(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {
-    shop::CatalogCommand command = sale;
-    CO_TRY(booked, co_await book_money(context, std::move(command), sale.terms.key, deadline));
+    CO_TRY(booked, co_await book_money(context, sale, sale.terms.key, deadline));
     json::SoldCards sold{booked.gift_cards, booked.payments, sale.price_of_cards(), sale.tendered};
     if (sale.tendered) sold.change = *sale.tendered - shop::cash_in(sold.payments);
     co_return Reply(sold, 201).with("Idempotency-Key", sale.terms.key);
@@ -73,7 +71,8 @@ Checking<std::uint64_t> store_remarks(const RouteContext& context, shop::Custome
 }
 
 Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
-                         SaleOptions options, Confirmation answers, shop::ChangeTerms terms) {
+                         SaleOptions options, Confirmation answers, shop::ChangeTerms terms,
+                         Answers<json::PricedSale>) {
     if (terms.expected) co_return http::problem(400, "A sale takes neither If-Match nor If-None-Match.");
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const shop::Settings& settings = view->settings;
@@ -93,7 +92,7 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     sale.terms.confirmed = answers.confirmed;
     sale.terms.day = context.link.today(settings.time_zone);
     if (context.link.feature_level() < base::feature_level)
-        if (const auto level = context.link.missing_level(shop::encode(sale)))
+        if (const auto level = context.link.missing_level(shop::EncodedCommand(sale).bytes))
             co_return context.levels.refusal(*level);
     if (options.dry_run) co_return co_await price_sale(context, std::move(sale), request.deadline);
     if (sale.lines.empty()) co_return co_await sell_cards(context, std::move(sale), request.deadline);

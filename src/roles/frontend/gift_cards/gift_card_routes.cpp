@@ -42,9 +42,10 @@ Handling answer_card_lookup(const RouteContext& context, http::Request& request,
     co_return Reply(card).with("Cache-Control", "no-store");
 }
 
-Handling list_cards(const RouteContext& context, http::Request& request, CardsQuery wanted) {
+Handling list_cards(const RouteContext& context, http::Request& request, CardsQuery wanted,
+                    Answers<CardPage> reply) {
     CO_TRY(page, co_await context.link.ask(method::find_cards, wanted, request.deadline));
-    co_return Reply(page).with("Cache-Control", "no-store");
+    co_return reply(page).with("Cache-Control", "no-store");
 }
 
 Checking<CardHistory> find_history(const RouteContext& context, ReadCard wanted, base::TimePoint deadline) {
@@ -53,9 +54,10 @@ Checking<CardHistory> find_history(const RouteContext& context, ReadCard wanted,
     co_return std::move(found);
 }
 
-Handling show_card(const RouteContext& context, http::Request& request, CardQuery wanted) {
+Handling show_card(const RouteContext& context, http::Request& request, CardQuery wanted,
+                   Answers<CardHistory> reply) {
     CO_TRY(found, co_await find_history(context, static_cast<const ReadCard&>(wanted), request.deadline));
-    co_return Reply(found).with("Cache-Control", "no-store");
+    co_return reply(found).with("Cache-Control", "no-store");
 }
 
 /// Reads the card from the catalog, so that printing works while the order servers are down.
@@ -76,8 +78,7 @@ Handling change_card(const RouteContext& context, const http::Request& request, 
     if (const auto problem = change.problem()) co_return http::problem(400, *problem);
     CO_CHECK(co_await note_book(context, std::move(code), change.code, request.deadline));
     change.terms = keyed_terms(context.node, request, std::move(change.terms));
-    shop::CatalogCommand command = change;
-    CO_TRY(booked, co_await book_money(context, std::move(command), change.terms.key, request.deadline));
+    CO_TRY(booked, co_await book_money(context, change, change.terms.key, request.deadline));
     const shop::CardMovement& moved = booked.gift_cards.at(0);
     co_return Reply(moved, 201)
         .with("Location", "/v1/gift-cards/" + std::to_string(number(moved.card)))
@@ -85,7 +86,7 @@ Handling change_card(const RouteContext& context, const http::Request& request, 
 }
 
 Handling issue_card(const RouteContext& context, http::Request& request, json::NewCard card,
-                    shop::ChangeTerms terms) {
+                    shop::ChangeTerms terms, Answers<shop::CardMovement, 201>) {
     return change_card(context, request,
                        {{},
                         shop::CardCode::of(card.code, card.is_new),
@@ -119,8 +120,8 @@ Handling replace_code(const RouteContext& context, http::Request& request, CardP
 Handling release_cards(const RouteContext& context, http::Request& request, OrEmpty<json::NoMembers>,
                        shop::ChangeTerms terms) {
     terms = keyed_terms(context.node, request, std::move(terms));
-    shop::CatalogCommand command = shop::ChangeGiftCard{.terms = terms, .releases_all = true};
-    CO_CHECK(co_await book_money(context, std::move(command), terms.key, request.deadline));
+    const shop::ChangeGiftCard command{.terms = terms, .releases_all = true};
+    CO_CHECK(co_await book_money(context, command, terms.key, request.deadline));
     co_return no_content().with("Idempotency-Key", terms.key);
 }
 

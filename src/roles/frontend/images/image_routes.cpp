@@ -62,9 +62,10 @@ public:
     explicit ImageRoutes(const RouteContext& context) : context_(context) {}
 
     Handling read(http::Request& request, ImagePath path);
-    Handling upload(http::Request& request, Checked<shop::ChangeTerms> given_terms);
-    Handling usage(http::Request& request);
-    Handling remove_unused(http::Request& request, ImageAge age);
+    Handling upload(http::Request& request, Checked<shop::ChangeTerms> given_terms,
+                    Answers<json::StoredImage, 201> reply);
+    Handling usage(http::Request& request, Answers<json::ImageUsage> reply);
+    Handling remove_unused(http::Request& request, ImageAge age, Answers<json::RemovedImages> reply);
 
 private:
     static constexpr std::size_t reads_at_once = 16, changes_at_once = 4;
@@ -135,7 +136,8 @@ Handling ImageRoutes::read(http::Request& request, ImagePath path) {
     co_return response;
 }
 
-Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> given_terms) {
+Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> given_terms,
+                             Answers<json::StoredImage, 201> reply) {
     if (request.body.size() > shop::image_bytes_max) // http.body-bytes may allow more
         co_return http::problem(413, "An image has at most " + std::to_string(shop::image_bytes_max) +
                                          " bytes; scale it down.");
@@ -156,7 +158,7 @@ Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> 
                          terms.key.empty() ? 0 : base::hash64(shop::unquoted_key(terms.key))};
     const auto outcome = co_await propose(command, request.deadline);
     if (!outcome) co_return not_changed(outcome.error());
-    if (std::holds_alternative<shop::KeyReused>(*outcome)) co_return change_response(shop::KeyReused{}, 0);
+    if (std::holds_alternative<shop::KeyReused>(*outcome)) co_return refusal_response(shop::KeyReused{});
     if (std::holds_alternative<shop::MemoryFull>(*outcome))
         co_return http::problem(
             409, "The shop has no room for more images. Remove the unused ones, or raise frontend.images-mb.",
@@ -164,12 +166,12 @@ Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> 
     if (!std::holds_alternative<shop::Done>(*outcome))
         co_return http::problem(409,
                                 "Another image has a similar hash. Save the file anew, with any change.");
-    co_return Reply(stored, 201).with("Location", "../" + stored.url);
+    co_return reply(stored).with("Location", "../" + stored.url);
 }
 
-Handling ImageRoutes::usage(http::Request& request) {
+Handling ImageRoutes::usage(http::Request& request, Answers<json::ImageUsage> reply) {
     CO_TRY(found, co_await page(0, 0, request.deadline));
-    co_return json::ImageUsage{found.count, found.bytes, node_.config.images_bytes_max};
+    co_return reply(json::ImageUsage{found.count, found.bytes, node_.config.images_bytes_max});
 }
 
 Call<std::set<std::uint64_t>> ImageRoutes::find_used(base::TimePoint deadline) {
@@ -183,7 +185,8 @@ Call<std::set<std::uint64_t>> ImageRoutes::find_used(base::TimePoint deadline) {
     co_return ids;
 }
 
-Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age) {
+Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age,
+                                    Answers<json::RemovedImages> reply) {
     const base::WallTime until{static_cast<std::int64_t>(node_.scheduler.wall_now()) -
                                1'000 * static_cast<std::int64_t>(age.seconds)};
     const base::TimePoint stop = request.deadline - (request.deadline - node_.scheduler.now()) / 2;
@@ -212,7 +215,7 @@ Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age) {
         else
             after = batch.ids.front() - 1; // one was uploaded again
     }
-    co_return done;
+    co_return reply(done);
 }
 
 } // namespace

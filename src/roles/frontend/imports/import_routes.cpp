@@ -21,7 +21,7 @@ struct ImportPath {
 };
 
 Handling import_books(const RouteContext& context, http::Request& request, shop::ImportBooks batch,
-                      BatchOptions options, Confirmation answers) {
+                      BatchOptions options, Confirmation answers, Answers<shop::Imported>) {
     const auto names_class = [](const auto& row) { return !row.values.tax_class.empty(); };
     if (names_class(batch.defaults) || std::ranges::any_of(batch.books, names_class)) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
@@ -29,8 +29,7 @@ Handling import_books(const RouteContext& context, http::Request& request, shop:
             if (std::ranges::count(batch.tax_classes, base::lower_ascii(tax.tax_class)) == 0)
                 batch.tax_classes.push_back(base::lower_ascii(tax.tax_class));
     }
-    shop::CatalogCommand command = std::move(batch);
-    co_return co_await propose_change(context.changes, request, std::move(command), options.dry_run,
+    co_return co_await propose_change(context.changes, request, std::move(batch), options.dry_run,
                                       answers.confirmed);
 }
 
@@ -93,26 +92,25 @@ Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base:
 
 const FindImports all_imports{};
 
-Handling list_imports(const RouteContext& context, http::Request& request) {
+Handling list_imports(const RouteContext& context, http::Request& request, Answers<FoundImports> reply) {
     CO_TRY(found, co_await context.link.ask(method::find_imports, all_imports, request.deadline));
-    co_return found;
+    co_return reply(found);
 }
 
-Handling undo_import(const RouteContext& context, http::Request& request, ImportPath path,
-                     OrEmpty<NoRequest>) {
+Handling undo_import(const RouteContext& context, http::Request& request, ImportPath path, OrEmpty<NoRequest>,
+                     Answers<shop::ImportRecord> reply) {
     CO_TRY(found, co_await context.link.ask(method::find_imports, all_imports, request.deadline));
     const auto import = std::ranges::find(found.imports, path.id, &shop::ImportRecord::id);
     if (import == found.imports.end()) co_return refusal_response(shop::UnknownImport().refusal());
-    if (import->undone) co_return *import;
+    if (import->undone) co_return reply(*import);
 
     const auto corrects = [&](const shop::ImportRecord& later) { return later.rests_on(*import); };
     const auto next = std::find_if(found.imports.begin(), import, corrects);
     shop::UndoImport step{.import = next->id, .pending = next->pending};
     CO_CHECK(co_await read_undo_step(context.link, step, request.deadline));
     CO_CHECK(co_await add_former_descriptions(context.link, step, request.deadline));
-    shop::CatalogCommand command = std::move(step);
-    Reply response = co_await propose_change(context.changes, request, std::move(command));
-    if (next != import && response.status == 200) co_return *import;
+    Reply response = co_await propose_change(context.changes, request, std::move(step));
+    if (next != import && response.status == 200) co_return reply(*import);
     co_return response;
 }
 

@@ -25,7 +25,8 @@ Checking<UnsentMails> ask_outbox(const RouteContext& context, const http::Reques
 }
 
 /// Lists the unsent mails, after a retry or a dismissal.
-Handling handle_mails(const RouteContext& context, http::Request& request, Checked<MailFilter> filter) {
+Handling handle_mails(const RouteContext& context, http::Request& request, Checked<MailFilter> filter,
+                      Answers<UnsentMails> reply) {
     if (!request.body.empty() && request.body != "{}")
         co_return http::problem(400,
                                 R"(This request has no body. Name an order with the parameter "order".)");
@@ -33,7 +34,7 @@ Handling handle_mails(const RouteContext& context, http::Request& request, Check
     if (request.verb == http::Verb::post) wanted.action = shop::ChangeMails::Action::retry;
     if (request.verb == http::Verb::delete_) wanted.action = shop::ChangeMails::Action::dismiss;
     CO_TRY(found, co_await ask_outbox(context, request, wanted));
-    co_return Reply(found).with("Cache-Control", "no-store");
+    co_return reply(found).with("Cache-Control", "no-store");
 }
 
 Handling confirm_again(const RouteContext& context, http::Request& request, OrEmpty<NoRequest>,

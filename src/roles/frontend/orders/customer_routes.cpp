@@ -40,7 +40,7 @@ Checked<void> ask_before_erasure(const ReadOrderAnswer& found, shop::Questions c
     if (const auto& order = found.order;
         order && found.customer && !found.erased && (order->is_open() || shop::balance_of(*order) != 0))
         asked.ask(shop::Question::open_order, confirmed);
-    return asked.questions.empty() ? Checked<void>() : Rejection(change_response(asked, 0));
+    return asked.questions.empty() ? Checked<void>() : Rejection(refusal_response(asked));
 }
 
 /// The patch that leaves only the recipient, if an invoice has it in the customer's own row.
@@ -82,7 +82,7 @@ Checking<void> check_address(const RouteContext& context, const http::Request& r
     if (!needs_invoice_question(settings, &recipient, confirmed)) co_return Checked<void>();
     shop::NeedsConfirmation asked;
     asked.ask(shop::Question::incomplete_invoice, confirmed);
-    co_return change_response(asked, 0);
+    co_return refusal_response(asked);
 }
 
 /// An order without an account has no country of tax but its address. So its tax changes first: after the

@@ -82,7 +82,7 @@ Handling print_statement(const RouteContext& context, http::Request& request, Or
 /// Each order gets a payment of its balance, with a key that follows from the request's. So a repetition
 /// finishes a request that has failed halfway, and gives the same answer.
 Handling pay_orders(const RouteContext& context, http::Request& request, json::JointPayment body,
-                    shop::ChangeTerms terms) {
+                    shop::ChangeTerms terms, Answers<json::PaidOrders> reply) {
     if (terms.expected)
         co_return http::problem(400, "This request takes neither If-Match nor If-None-Match.");
     const std::string key = terms.key.empty() ? context.node.random.uuid() : terms.key;
@@ -123,7 +123,7 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
         else
             paid.problem = boost::json::parse(made.error().body).at("detail").as_string();
     }
-    co_return Reply(answer).with("Idempotency-Key", key);
+    co_return reply(answer).with("Idempotency-Key", key);
 }
 
 } // namespace

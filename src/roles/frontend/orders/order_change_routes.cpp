@@ -32,7 +32,7 @@ Checked<void> prepare_change(const RouteContext& context, const http::Request& r
         return http::problem(400, "A change to an order takes If-Match, but not If-None-Match.");
     command.terms.author = author_of(context.node, request);
     if (!command.terms.key.empty()) command.terms.at = command.terms.author.at;
-    const auto level = context.link.missing_level(shop::encode(command));
+    const auto level = context.link.missing_level(shop::EncodedCommand(command).bytes);
     return level ? context.levels.refusal(*level) : Checked<void>();
 }
 
@@ -249,7 +249,8 @@ private:
     }
 };
 
-Handling suggest_refund(const RouteContext& context, http::Request& request, PlannedReturn planned) {
+Handling suggest_refund(const RouteContext& context, http::Request& request, PlannedReturn planned,
+                        Answers<json::SuggestedRefund> reply) {
     const ReadOrder wanted{planned.order};
     CO_TRY(found, co_await context.link.read(wanted, request.deadline));
     const std::optional<shop::OrderView>& order = found.order;
@@ -262,7 +263,7 @@ Handling suggest_refund(const RouteContext& context, http::Request& request, Pla
     });
     const auto named = order->lines_for(copies);
     if (!named) co_return refusal_response(shop::Refused{shop::Refused::Reason::not_in_order}.refusal());
-    co_return json::SuggestedRefund{shop::suggested_refund(*order, *named, context.levels.of_shop())};
+    co_return reply(json::SuggestedRefund{shop::suggested_refund(*order, *named, context.levels.of_shop())});
 }
 
 struct PaymentsAfter : FindStrayPayments {
@@ -274,18 +275,19 @@ struct PaymentPath {
     void read(http::Parameters& given) { id = given.segment("payment_id"); }
 };
 
-Handling list_stray_payments(const RouteContext& context, http::Request& request, PaymentsAfter wanted) {
+Handling list_stray_payments(const RouteContext& context, http::Request& request, PaymentsAfter wanted,
+                             Answers<FoundStrayPayments> reply) {
     CO_TRY(found, co_await context.link.ask(method::find_stray_payments, wanted, request.deadline));
-    co_return found;
+    co_return reply(found);
 }
 
 Handling change_stray_payment(const RouteContext& context, http::Request& request, PaymentPath path) {
     using Action = shop::ChangeStrayPayment::Action;
     const bool refunds = request.path.ends_with("/refund");
-    shop::CatalogCommand command = shop::ChangeStrayPayment{
+    const shop::ChangeStrayPayment command{
         refunds ? Action::refund : Action::settle, path.id, {}, author_of(context.node, request)};
-    CO_TRY(outcome, co_await context.link.propose(std::move(command), request.deadline));
-    const auto* noted = std::get_if<shop::PaymentNoted>(&outcome);
+    CO_TRY(outcome, co_await context.link.propose(command, request.deadline));
+    const auto* noted = outcome.get<shop::PaymentNoted>();
     if (noted == nullptr) co_return change_response(outcome, 0);
     if (noted->payment.status != (refunds ? shop::stray_status::refunded : shop::stray_status::settled))
         co_return http::problem(409, "The payment is " + noted->payment.status + " already.",
@@ -375,7 +377,7 @@ Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::C
     const bool repeatable = command.is_repeatable();
     const auto outcome = co_await context.link.change(command, deadline);
     if (!outcome) co_return order_change_failure(outcome.error(), repeatable);
-    const auto* changed = std::get_if<shop::OrderChanged>(&*outcome);
+    const auto* changed = outcome->get<shop::OrderChanged>();
     if (changed == nullptr) co_return change_response(*outcome, 0);
     if (change != nullptr) *change = *changed;
     const ReadOrder wanted{command.order, "", changed->entry, true};

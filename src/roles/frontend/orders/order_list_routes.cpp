@@ -111,10 +111,10 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     co_return Reply(found).with("Cache-Control", "no-store");
 }
 
-Handling answer_overdue(const RouteContext& context, http::Request& request) {
+Handling answer_overdue(const RouteContext& context, http::Request& request, Answers<Overdue> reply) {
     const auto found = co_await context.link.ask(method::find_overdue, no_request, request.deadline);
     if (!found) co_return found.error();
-    co_return Reply(*found).with("Cache-Control", "no-store");
+    co_return reply(*found).with("Cache-Control", "no-store");
 }
 
 // ---- Reports ----
@@ -192,7 +192,7 @@ boost::asio::awaitable<void> send_report(const RouteContext& context,
 }
 
 void start_report(const RouteContext& context, http::Request& request, http::Responder responder,
-                  ReportRequest wanted) {
+                  ReportRequest wanted, Answers<SalesReport>) {
     const bool by_owner = http::is_owner(context.config.credentials, request);
     const auto pending = std::make_shared<PendingReport>(PendingReport{
         std::move(wanted), context.node.scheduler.now() + report_time_max, std::move(responder), by_owner});
@@ -205,7 +205,8 @@ void start_report(const RouteContext& context, http::Request& request, http::Res
     net::spawn(context.node.executor, "sales report", task);
 }
 
-Handling answer_ledger(const RouteContext& context, http::Request& request, LedgerRequest wanted) {
+Handling answer_ledger(const RouteContext& context, http::Request& request, LedgerRequest wanted,
+                       Answers<LedgerPage> reply) {
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const std::string& time_zone = view->settings.time_zone;
     const ReadLedger read = wanted.in(time_zone);
@@ -216,7 +217,7 @@ Handling answer_ledger(const RouteContext& context, http::Request& request, Ledg
         if (posted.currency.empty()) posted.currency = context.config.currency;
         posted.decimals = base::decimals_of(posted.currency);
     }
-    co_return Reply(page).with("Cache-Control", "no-store");
+    co_return reply(page).with("Cache-Control", "no-store");
 }
 
 struct InvoiceFilter {
@@ -229,13 +230,14 @@ struct InvoiceFilter {
     }
 };
 
-Handling answer_invoices(const RouteContext& context, http::Request& request, InvoiceFilter filter) {
+Handling answer_invoices(const RouteContext& context, http::Request& request, InvoiceFilter filter,
+                         Answers<InvoicePage> reply) {
     CO_TRY(view, co_await context.settings.read(request.deadline));
     filter.wanted.span = filter.days.in(view->settings.time_zone);
     CO_TRY(page, co_await context.link.ask(method::read_invoices, filter.wanted, request.deadline));
     if (!filter.days.with_tests && filter.wanted.number.empty())
         std::erase_if(page.invoices, std::mem_fn(&ListedInvoice::test));
-    co_return Reply(page).with("Cache-Control", "no-store");
+    co_return reply(page).with("Cache-Control", "no-store");
 }
 
 } // namespace

@@ -9,7 +9,7 @@ namespace bookstore::roles::frontend {
 
 /// The answer to a quote, a checkout or a sale that the catalog has refused. Its text names amounts in the
 /// shop's currency.
-http::Response pricing_refusal(const RouteContext& context, const shop::CatalogOutcome& outcome,
+http::Response pricing_refusal(const RouteContext& context, const shop::Outcome& outcome,
                                const shop::Tariff& tariff = {});
 inline shop::Destination destination_of(const shop::Customer& customer) {
     const shop::Address address = customer.address.value_or(shop::Address());
@@ -27,7 +27,7 @@ Checking<shop::CardStatus> look_up_card(const RouteContext& context, const http:
 Checking<void> note_book(const RouteContext& context, std::string text, shop::CardCode& code,
                          base::TimePoint deadline);
 /// Proposes a command about a till or gift cards, whose terms have a key. Every answer names that key.
-Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::CatalogCommand command,
+Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::EncodedCommand command,
                                        std::string key, base::TimePoint deadline);
 /// Adds the members that frontends derive. A person gets no key, which would outlive their removal.
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,

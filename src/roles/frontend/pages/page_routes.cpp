@@ -28,16 +28,15 @@ Handling change_owner_page(const RouteContext& context, const http::Request& req
     if (const std::string full = context.selector.full_disks(); !full.empty())
         co_return disk_full_response(full);
     for (;;) {
-        shop::CatalogCommand command = change;
-        const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
+        const auto outcome = co_await context.link.propose(change, request.deadline);
         if (!outcome)
             co_return change_failure(outcome.error(), true).with("Idempotency-Key", change.terms.key);
-        if (const auto* changed = std::get_if<shop::PageChanged>(&*outcome)) {
+        if (const auto* changed = outcome->get<shop::PageChanged>()) {
             if (change.removes) co_return no_content();
             const shop::OwnerPage page{change.name, change.title, change.markdown, changed->version};
             co_return Reply(page).with("ETag", entity_tag(number(page.version)));
         }
-        const auto* failed = std::get_if<shop::ConditionFailed>(&*outcome);
+        const auto* failed = outcome->get<shop::ConditionFailed>();
         if (failed == nullptr) co_return change_response(*outcome, 0);
         if (!page_meets_conditions(request, failed->change_number))
             co_return http::problem(412,
@@ -65,7 +64,7 @@ Handling remove_page(const RouteContext& context, http::Request& request, PagePa
     return change_owner_page(context, request, {std::move(path.name), true});
 }
 
-Handling list_pages(const RouteContext& context, http::Request& request) {
+Handling list_pages(const RouteContext& context, http::Request& request, Answers<json::PageTitles>) {
     return context.reads.answer(request, Query::of(Query::Shape::owner_pages));
 }
 

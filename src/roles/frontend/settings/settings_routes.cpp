@@ -68,7 +68,7 @@ struct ShopDescription {
 };
 
 /// Without a lease, only a file that has no prices is shown.
-Handling answer_shop(ShopDescription& last, http::Request& request) {
+Handling answer_shop(ShopDescription& last, http::Request& request, Answers<json::Shop>) {
     const RouteContext& context = last.context;
     SettingsCache::View view = co_await context.settings.read_or_last();
     if (view->settings.is_saved() || !view->settings.deliveries.empty()) {
@@ -142,17 +142,17 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
         auto refusal = patch_into(command, view->settings, request, context.config);
         if (refusal && terms.key.empty()) co_return std::move(*refusal);
         command.repeat_only = refusal.has_value();
-        shop::CatalogCommand proposed = command;
-        if (const auto level = context.link.missing_level(shop::encode(proposed)))
+        shop::EncodedCommand proposed = command;
+        if (const auto level = context.link.missing_level(proposed.bytes))
             CO_CHECK(context.levels.check(*level));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);
         if (!outcome)
             co_return change_failure(outcome.error(), true).with("Idempotency-Key", command.terms.key);
-        if (const auto* saved = std::get_if<shop::SettingsSaved>(&*outcome))
+        if (const auto* saved = outcome->get<shop::SettingsSaved>())
             co_return settings_response(context, saved->settings);
-        if (!std::holds_alternative<shop::Outdated>(*outcome)) co_return change_response(*outcome, 0);
+        if (!outcome->is<shop::Outdated>()) co_return change_response(*outcome, 0);
     }
 }
 
@@ -191,7 +191,7 @@ Handling quote_sample(const RouteContext& context, http::Request& request, Sampl
         const auto copies = shop::discounted({{0, 1, sale.book.cost}}, *code);
         sale.book.cost = copies ? copies->front().cost : 0;
     } else if (!sale.code.empty()) {
-        co_return change_response(shop::CodeRefused::as(shop::CodeRefused::unknown), 0);
+        co_return refusal_response(shop::CodeRefused::as(shop::CodeRefused::unknown));
     }
     const shop::Quote quote = shop::make_quote({sale.book}, {sale.tax_class}, *tariff.value);
     co_return quote;

@@ -54,14 +54,13 @@ Checking<void> change_staff(const RouteContext& context, const http::Request& re
     if (request.person && !change.name.empty())
         change.device = stored_hash_of(http::bearer(request.headers).value_or(""));
 
-    shop::CatalogCommand command = std::move(change);
-    const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
+    const auto outcome = co_await context.link.propose(change, request.deadline);
     if (!outcome) co_return change_failure(outcome.error(), has_key);
-    if (std::holds_alternative<shop::StaffChanged>(*outcome)) co_return Checked<void>();
+    if (outcome->is<shop::StaffChanged>()) co_return Checked<void>();
     co_return change_response(*outcome, 0);
 }
 
-Handling list_staff(const RouteContext& context, http::Request& request) {
+Handling list_staff(const RouteContext& context, http::Request& request, Answers<json::StaffList> reply) {
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const shop::Staff& staff = view->staff;
     const auto works = [&, now = context.node.scheduler.wall_now()](const shop::StaffSecret& code) {
@@ -73,7 +72,7 @@ Handling list_staff(const RouteContext& context, http::Request& request) {
             {one.name, one.role, std::ssize(one.tokens),
              std::ranges::count_if(one.codes, works) + std::ranges::count_if(one.mailed, works),
              !one.email.empty()});
-    co_return shown;
+    co_return reply(shown);
 }
 
 Handling invite_employee(const RouteContext& context, http::Request& request, json::Invitation invitation) {
@@ -116,7 +115,8 @@ Handling remove_employee(const RouteContext& context, http::Request& request, Em
     co_return no_content();
 }
 
-Handling sign_in_employee(const RouteContext& context, http::Request& request, json::SignInCode body) {
+Handling sign_in_employee(const RouteContext& context, http::Request& request, json::SignInCode body,
+                          Answers<json::SignIn, 201> reply) {
     const std::string token = std::string(http::StaffDirectory::token_prefix) +
                               derive_secret(context.node, request, "token\n" + body.code);
     const shop::ChangeStaff change{
@@ -131,17 +131,17 @@ Handling sign_in_employee(const RouteContext& context, http::Request& request, j
             co_return refusal_response(shop::Denied{shop::Denied::Reason::wrong_code}.refusal());
         CO_CHECK(co_await change_staff(context, request, change));
     }
-    co_return Reply(json::SignIn{token, employee->name, employee->role}, 201)
-        .with("Cache-Control", "no-store");
+    co_return reply(json::SignIn{token, employee->name, employee->role}).with("Cache-Control", "no-store");
 }
 
-Handling preview_sign_in(const RouteContext& context, http::Request& request, json::SignInCode body) {
+Handling preview_sign_in(const RouteContext& context, http::Request& request, json::SignInCode body,
+                         Answers<json::SignIn> reply) {
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const shop::Employee* employee =
         shop::find_by_code(view->staff, stored_hash_of(body.code), context.node.scheduler.wall_now());
     if (employee == nullptr)
         co_return refusal_response(shop::Denied{shop::Denied::Reason::wrong_code}.refusal());
-    co_return Reply(json::SignIn{"", employee->name, employee->role}).with("Cache-Control", "no-store");
+    co_return reply(json::SignIn{"", employee->name, employee->role}).with("Cache-Control", "no-store");
 }
 
 /// POST /v1/sign-in-links. The frontend sends the mail itself, because the outbox would store the code.
@@ -174,16 +174,16 @@ private:
             http::hmac_hex(node.config.credentials.cluster, node.random.uuid()).substr(0, secret_digits);
         terms.key = "link-" + http::hmac_hex(node.config.credentials.cluster,
                                              email + "\n" + shop::unquoted_key(terms.key));
-        shop::CatalogCommand command = shop::ChangeStaff{.action = StaffAction::mail_link,
-                                                         .code = stored_hash_of(code),
-                                                         .terms = terms,
-                                                         .email = stored_hash_of(email)};
-        const auto outcome = co_await context_.link.propose(
-            std::move(command), node.scheduler.now() + node.config.http.request_time);
+        const shop::ChangeStaff command{.action = StaffAction::mail_link,
+                                        .code = stored_hash_of(code),
+                                        .terms = terms,
+                                        .email = stored_hash_of(email)};
+        const auto outcome =
+            co_await context_.link.propose(command, node.scheduler.now() + node.config.http.request_time);
         proposing_.erase(email);
         if (!outcome)
             base::log::error("cannot store a link to sign in", {{"reason", outcome.error().message()}});
-        const auto* person = outcome ? std::get_if<shop::StaffChanged>(&*outcome) : nullptr;
+        const auto* person = outcome ? outcome->get<shop::StaffChanged>() : nullptr;
         if (person == nullptr) co_return;
 
         const papers::Shop sender = papers::Shop::of(node.config, context_.settings.last()->settings);

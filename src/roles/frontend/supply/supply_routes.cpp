@@ -49,7 +49,8 @@ Checking<RecentSales> recent_sales(const RouteContext& context, shop::ItemId aft
     co_return sold;
 }
 
-Handling list_reorder(const RouteContext& context, http::Request& request, ReorderFilter filter) {
+Handling list_reorder(const RouteContext& context, http::Request& request, ReorderFilter filter,
+                      Answers<ReorderPage> reply) {
     const base::Scheduler& clock = context.node.scheduler;
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
     RecentSales sold{{}, shop::ItemId{}};
@@ -77,39 +78,38 @@ Handling list_reorder(const RouteContext& context, http::Request& request, Reord
         }
         found.next = page.next;
     } while (found.next && filter.limit > 0 && clock.now() < stop);
-    co_return Reply(found).with("Cache-Control", "no-store");
+    co_return reply(found).with("Cache-Control", "no-store");
 }
 
-Handling show_supply(const RouteContext& context, http::Request& request, BookQuery path) {
+Handling show_supply(const RouteContext& context, http::Request& request, BookQuery path,
+                     Answers<Supply> reply) {
     const FindSupplies wanted{shop::ItemId{path.item - 1}, 1, true};
     CO_TRY(found, co_await context.link.ask(method::find_supplies, wanted, request.deadline));
     if (found.books.empty() || number(found.books.front().item) != path.item)
         co_return refusal_response(shop::UnknownItem{shop::ItemId{path.item}}.refusal());
     const Supply& supply = found.books.front();
-    co_return Reply(supply)
+    co_return reply(supply)
         .with("ETag", entity_tag(found.books.front().version))
         .with("Cache-Control", "no-store");
 }
 
 Handling edit_supply(const RouteContext& context, http::Request& request, BookQuery path,
-                     record::Patch<json::SupplyEdit> patch) {
+                     record::Patch<json::SupplyEdit> patch, Answers<Supply> reply) {
     if (patch.members.empty())
         co_return http::problem(400, "name at least one of supplier, minimum, on_order and purchase_price");
     shop::EditBook edit{shop::ItemId{path.item},
                         {static_cast<const shop::BookEdit&>(patch.values), patch.members}};
     if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
-    shop::CatalogCommand command = std::move(edit);
-    Reply changed = co_await propose_change(context.changes, request, std::move(command));
+    Reply changed = co_await propose_change(context.changes, request, std::move(edit));
     if (changed.status != 200) co_return changed;
-    co_return co_await show_supply(context, request, std::move(path));
+    co_return co_await show_supply(context, request, std::move(path), reply);
 }
 
 Handling order_from_supplier(const RouteContext& context, http::Request& request,
-                             shop::OrderFromSupplier order) {
-    shop::CatalogCommand command = order;
-    Reply changed = co_await propose_change(context.changes, request, std::move(command));
+                             shop::OrderFromSupplier order, Answers<shop::OrderFromSupplier, 201> reply) {
+    Reply changed = co_await propose_change(context.changes, request, order);
     if (changed.status != 200) co_return changed;
-    co_return Reply(order, 201);
+    co_return reply(order);
 }
 
 struct CsvCell {

@@ -169,7 +169,8 @@ Handling answer_values(const RouteContext& context, base::TimePoint deadline, Va
     co_return csv_response(std::move(csv), head.file);
 }
 
-Handling report_stock(const RouteContext& context, http::Request& request, StockRequest wanted) {
+Handling report_stock(const RouteContext& context, http::Request& request, StockRequest wanted,
+                      Answers<StockReport>) {
     CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
     const std::string& zone = view->settings.time_zone;
     const base::WallTime now = context.node.scheduler.wall_now();
@@ -189,7 +190,8 @@ Handling report_stock(const RouteContext& context, http::Request& request, Stock
     co_return co_await std::move(answer);
 }
 
-Handling report_margins(const RouteContext& context, http::Request& request, MarginRequest wanted) {
+Handling report_margins(const RouteContext& context, http::Request& request, MarginRequest wanted,
+                        Answers<MarginReport>) {
     CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
     const std::string& zone = view->settings.time_zone;
     wanted.day_starts = wanted.days.day_starts(zone);
@@ -207,9 +209,9 @@ Handling report_margins(const RouteContext& context, http::Request& request, Mar
 
 // ---- Suppliers ----
 
-Handling list_suppliers(const RouteContext& context, http::Request& request) {
+Handling list_suppliers(const RouteContext& context, http::Request& request, Answers<Suppliers> reply) {
     CO_TRY(found, co_await ask_ledger(context, method::read_suppliers, no_request, request.deadline));
-    co_return Reply(found).with("Cache-Control", "no-store");
+    co_return reply(found).with("Cache-Control", "no-store");
 }
 
 struct ReturnPath {
@@ -246,14 +248,13 @@ Handling print_return(const RouteContext& context, http::Request& request, Retur
     co_return paper_response(request, printer);
 }
 
-Handling return_to_supplier(const RouteContext& context, http::Request& request,
-                            shop::ReturnToSupplier back) {
+Handling return_to_supplier(const RouteContext& context, http::Request& request, shop::ReturnToSupplier back,
+                            Answers<SupplierReturn, 201>) {
     const base::TimePoint deadline = request.deadline;
     // Check first that the order servers answer, because they have to write the return's slip.
     CO_CHECK(co_await ask_ledger(context, method::read_supplier_return, shop::EntryNumber{}, deadline));
     request.deadline = step_deadline(context, deadline);
-    shop::CatalogCommand command = std::move(back);
-    Reply changed = co_await propose_change(context.changes, request, std::move(command));
+    Reply changed = co_await propose_change(context.changes, request, std::move(back));
     if (changed.status != 200) co_return changed;
     const shop::EntryNumber entry = record::own_json<shop::ReturnedToSupplier>(changed.body).number;
     const std::string location = "/v1/supplier-returns/" + std::to_string(number(entry));

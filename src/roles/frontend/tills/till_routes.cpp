@@ -38,10 +38,10 @@ struct ClosingsQuery : TillPath {
     }
 };
 
-Handling list_tills(const RouteContext& context, http::Request& request) {
+Handling list_tills(const RouteContext& context, http::Request& request, Answers<Tills> reply) {
     const ReadTills all;
     CO_TRY(found, co_await ask_ledger(context, method::read_tills, all, request.deadline));
-    co_return Reply(found).with("Cache-Control", "no-store");
+    co_return reply(found).with("Cache-Control", "no-store");
 }
 
 Handling show_till(const RouteContext& context, http::Request& request, TillPath path) {
@@ -69,18 +69,16 @@ Checking<shop::MoneyBooked> change_till(const RouteContext& context, shop::Chang
         CO_TRY(found, co_await ask_ledger(context, method::read_tills, one, deadline));
         change.is_large = is_large_for(found.tills.at(0), change.till, context.config.currency);
     }
-    shop::CatalogCommand command = change;
-    co_return co_await book_money(context, std::move(command), change.terms.key,
-                                  step_deadline(context, deadline));
+    co_return co_await book_money(context, change, change.terms.key, step_deadline(context, deadline));
 }
 
 Handling move_cash(const RouteContext& context, http::Request& request, TillPath path, TillMovement moved,
-                   Confirmation answers, shop::ChangeTerms terms) {
+                   Confirmation answers, shop::ChangeTerms terms, Answers<TillMovement, 201> reply) {
     terms = keyed_terms(context.node, request, std::move(terms));
     terms.confirmed = answers.confirmed;
     const shop::ChangeTill change{{path.name, moved.amount, moved.bank}, moved.reason, terms};
     CO_CHECK(co_await change_till(context, change, request.deadline));
-    co_return Reply(moved, 201).with("Idempotency-Key", terms.key);
+    co_return reply(moved).with("Idempotency-Key", terms.key);
 }
 
 Checking<TillClosing> find_closing(const RouteContext& context, ReadClosings wanted,
@@ -147,14 +145,15 @@ std::string closing_csv_line(const TillClosing& one, const std::string& time_zon
            shop::csv_price(one.left, decimals) + ',' + currency + "\r\n";
 }
 
-Handling list_closings(const RouteContext& context, http::Request& request, ClosingsQuery query) {
+Handling list_closings(const RouteContext& context, http::Request& request, ClosingsQuery query,
+                       Answers<ClosingPage> reply) {
     CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
     std::string csv = std::string(shop::csv_byte_order_mark) +
                       "till,closing,day,by,opening,cash_takings,cash_refunds,cash_for_gift_cards,moved,"
                       "expected,counted,difference,left,currency\r\n";
     for (ReadClosings wanted = static_cast<const ReadClosings&>(query);;) {
         CO_TRY(page, co_await ask_ledger(context, method::read_closings, wanted, request.deadline));
-        if (query.format == "json") co_return Reply(page).with("Cache-Control", "no-store");
+        if (query.format == "json") co_return reply(page).with("Cache-Control", "no-store");
         for (const TillClosing& one : page.closings)
             csv += closing_csv_line(one, view->settings.time_zone, context.config.currency);
         if (!page.next) co_return csv_response(std::move(csv), "closings-" + query.name);
@@ -164,11 +163,11 @@ Handling list_closings(const RouteContext& context, http::Request& request, Clos
 
 } // namespace
 
-Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::CatalogCommand command,
+Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::EncodedCommand command,
                                        std::string key, base::TimePoint deadline) {
     auto outcome = co_await context.link.propose(std::move(command), deadline);
     if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
-    if (auto* booked = std::get_if<shop::MoneyBooked>(&*outcome)) co_return std::move(*booked);
+    if (auto* booked = outcome->get<shop::MoneyBooked>()) co_return std::move(*booked);
     co_return pricing_refusal(context, *outcome).with("Idempotency-Key", key);
 }
 

@@ -202,8 +202,7 @@ Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint dead
         note.gone += dispute.status == "lost" ? dispute.amount : 0;
     for (const stripe::Refund& refund : refunds)
         note.gone += refund.failed ? 0 : refund.amount;
-    shop::CatalogCommand command = std::move(note);
-    const auto outcome = co_await shop_.propose(std::move(command), deadline);
+    const auto outcome = co_await shop_.propose(note, deadline);
     co_return outcome ? base::result<void>() : outcome.error();
 }
 
@@ -234,9 +233,9 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
                                    base::TimePoint deadline) {
     if (!order) {
         if (!refund.failed) co_return base::result<void>();
-        shop::CatalogCommand command = shop::ChangeStrayPayment{
-            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, refund.entry, author()};
-        const auto outcome = co_await shop_.propose(std::move(command), deadline);
+        const shop::ChangeStrayPayment command{shop::ChangeStrayPayment::Action::refund_failed,
+                                               refund.payment_id, refund.entry, author()};
+        const auto outcome = co_await shop_.propose(command, deadline);
         co_return outcome ? base::result<void>() : outcome.error();
     }
     // A refund counts as made at Stripe when a restore has lost its entry, or when Stripe has executed a late
@@ -280,7 +279,7 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
     const shop::OrderNumber order = command.order;
     command.terms.author = author();
     CO_TRY(outcome, co_await shop_.change(std::move(command), deadline));
-    if (const auto* refused = std::get_if<shop::Refused>(&outcome))
+    if (const auto* refused = outcome.get<shop::Refused>())
         base::log::warning("an order does not take a refund or a dispute that Stripe has",
                            {{"order", number(order)}, {"reason", refused->refusal().detail}});
     co_return base::result<void>();

@@ -77,7 +77,8 @@ struct PayingShop : FaultyStripe, ShopCluster {
                               .lines = {{shop::ItemId{1}, copies}}};
         command.checkout = {"stripe", "pickup", {}, "USD", config.checkout.url, 1, hold / base::seconds(1)};
         command.author.at = now();
-        return std::get<shop::Reserved>(finish(link.propose(command, deadline())).value()).reservation;
+        return std::get<shop::Reserved>(finish(link.propose(command, deadline())).value().variant())
+            .reservation;
     }
     base::result<Reservation> open(const Reservation& checkout) {
         return finish(cashier.open(checkout, "a@example.org", deadline()));
@@ -101,7 +102,7 @@ struct PayingShop : FaultyStripe, ShopCluster {
     void change(const Reservation& checkout, shop::ChangeOrder::Action action, std::int64_t refund = 0) {
         shop::ChangeOrder command{action, checkout.order};
         command.returned.refund = refund;
-        REQUIRE(std::holds_alternative<shop::OrderChanged>(finish(link.change(command, deadline())).value()));
+        REQUIRE(finish(link.change(command, deadline())).value().is<shop::OrderChanged>());
     }
     shop::StrayPayment stray() {
         return finish(link.ask(method::find_stray_payments, {}, deadline()))->payments.at(0);

@@ -1,0 +1,57 @@
+#pragma once
+
+/// \file
+/// One command or one outcome of the catalog, for the processes that propose. CatalogCommand and
+/// CatalogOutcome have 40 alternatives each, and every translation unit that copies or destroys one compiles
+/// them all. These two classes hide the variants, and keep their bytes.
+
+#include <memory>
+
+#include <boost/mp11/algorithm.hpp>
+
+#include <bookstore/shop/commands.hpp>
+
+namespace bookstore::shop {
+
+template <typename T, typename Variant>
+concept AlternativeOf = boost::mp11::mp_contains<Variant, T>::value;
+
+/// A command as the catalog's log has it.
+class EncodedCommand {
+public:
+    template <AlternativeOf<CatalogCommand> Command>
+    EncodedCommand(const Command& command)
+        : bytes(encode_alternative(boost::mp11::mp_find<CatalogCommand, Command>::value, &command)) {}
+    explicit EncodedCommand(std::string encoded) : bytes(std::move(encoded)) {}
+
+    std::string bytes;
+
+private:
+    static std::string encode_alternative(std::size_t kind, const void* command);
+};
+
+/// The catalog's answer to a command or a quote. Copies share their value.
+class Outcome {
+public:
+    explicit Outcome(CatalogOutcome&& outcome);
+    /// Errc::corrupt for bytes that are no outcome.
+    static base::result<Outcome> decode(std::string_view bytes);
+
+    /// Null if the outcome is of another kind.
+    template <AlternativeOf<CatalogOutcome> T>
+    T* get() const {
+        return is<T>() ? static_cast<T*>(value_) : nullptr;
+    }
+    template <AlternativeOf<CatalogOutcome> T>
+    bool is() const {
+        return kind_ == boost::mp11::mp_find<CatalogOutcome, T>::value;
+    }
+    CatalogOutcome& variant() const { return *variant_; }
+
+private:
+    std::shared_ptr<CatalogOutcome> variant_;
+    std::size_t kind_;
+    void* value_; ///< the alternative in `variant_`
+};
+
+} // namespace bookstore::shop
