@@ -7,19 +7,6 @@
 
 namespace bookstore::shop {
 
-/// Where money arrives and leaves.
-namespace money_method {
-inline constexpr std::array words{Word("stripe", 10), Word("bank", 10),    Word("cash", 10),
-                                  Word("card", 10),   Word("voucher", 13), Word("gift_card", 14)};
-inline constexpr std::string_view stripe = word(words, "stripe");
-inline constexpr std::string_view bank = word(words, "bank");
-inline constexpr std::string_view cash = word(words, "cash");
-inline constexpr std::string_view card = word(words, "card");       ///< the shop's own terminal
-inline constexpr std::string_view voucher = word(words, "voucher"); ///< somebody else's, such as a book token
-inline constexpr std::string_view gift_card = word(words, "gift_card"); ///< the shop's own
-inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
-} // namespace money_method
-
 /// Accepts the methods by which the staff takes or returns money, except gift cards.
 inline record::Problem problem_with_method(std::string_view method) {
     if (method != money_method::stripe && method != money_method::gift_card &&

@@ -2,8 +2,8 @@
 
 /// \file
 /// One command or one outcome of the catalog, for the processes that propose. CatalogCommand and
-/// CatalogOutcome have 40 alternatives each, and every translation unit that copies or destroys one compiles
-/// them all. These two classes hide the variants, and keep their bytes.
+/// CatalogOutcome have about 40 alternatives each, and every translation unit that copies or destroys one
+/// compiles them all. These two classes hide the variants, and keep their bytes.
 
 #include <memory>
 
@@ -33,6 +33,8 @@ private:
 /// The catalog's answer to a command or a quote. Copies share their value.
 class Outcome {
 public:
+    /// Has no value; Asio needs this for a coroutine that throws.
+    Outcome() = default;
     explicit Outcome(CatalogOutcome&& outcome);
     /// Errc::corrupt for bytes that are no outcome.
     static base::result<Outcome> decode(std::string_view bytes);
@@ -50,8 +52,8 @@ public:
 
 private:
     std::shared_ptr<CatalogOutcome> variant_;
-    std::size_t kind_;
-    void* value_; ///< the alternative in `variant_`
+    std::size_t kind_ = std::variant_npos;
+    void* value_ = nullptr; ///< the alternative in `variant_`
 };
 
 } // namespace bookstore::shop

@@ -19,6 +19,19 @@ inline constexpr std::string_view later = word(words, "later");
 inline constexpr std::string_view stripe = word(words, "stripe");
 } // namespace payment_method
 
+/// Where money arrives and leaves.
+namespace money_method {
+inline constexpr std::array words{Word("stripe", 10), Word("bank", 10),    Word("cash", 10),
+                                  Word("card", 10),   Word("voucher", 13), Word("gift_card", 14)};
+inline constexpr std::string_view stripe = word(words, "stripe");
+inline constexpr std::string_view bank = word(words, "bank");
+inline constexpr std::string_view cash = word(words, "cash");
+inline constexpr std::string_view card = word(words, "card");       ///< the shop's own terminal
+inline constexpr std::string_view voucher = word(words, "voucher"); ///< somebody else's, such as a book token
+inline constexpr std::string_view gift_card = word(words, "gift_card"); ///< the shop's own
+inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
+} // namespace money_method
+
 /// The part of the settings that an order keeps when they change.
 struct Seller {
     static constexpr record::Rules text{.max = 500}, text_lines{.max = 20};
