@@ -1,6 +1,6 @@
 // Prints the parts of docs/openapi.json that follow from the code, for update-openapi. "routes" follow from
-// the handlers of the three roles, and "order_actions" from the table of that name. "schemas" are those that
-// no handler declares as they are; each name is a place in the document, with spaces between the steps.
+// the handlers of the three roles, and "order_actions" from the table of that name. "schemas" has the
+// remaining records; each name is a place in the document, with spaces between the steps.
 #include <iostream>
 #include <sstream>
 #include <string>
@@ -163,8 +163,7 @@ struct Places {
     }
 };
 
-/// The plain purchase and the reads of books, whose handlers are written for speed, and all that has several
-/// shapes.
+/// Routes whose handlers answer from the cache, or whose JSON differs from their record.
 void add_books_and_orders(Places& places) {
     namespace json = roles::json;
     places.request<record::Patch<shop::BookEdit>>("/v1/books/{id} patch")
@@ -198,6 +197,7 @@ void add_books_and_orders(Places& places) {
 
 /// Schemas that several routes share, or that are parts of others.
 void add_components(Places& places) {
+    places.request<roles::json::NoMembers>("/v1/gift-card-releases post");
     places.component<shop::Entry>("JournalEntry", Source::own);
     places.component<shop::OwnerPage>("Page", Source::own);
     places.component<roles::json::SoldCards>("SoldGiftCards", Source::own);
