@@ -67,9 +67,11 @@ std::vector<std::int64_t> adjustable_amounts(const OrderView& order);
 std::vector<std::int64_t> repayable_amounts(const OrderView& order);
 /// The money that pages, papers and mails ask the customer for.
 std::int64_t amount_due(const OrderView& order);
-/// The order's deadline by the shop's clocks. The catalog moves `pay_by` by days of 24 hours, so a change to
-/// or from summer time leaves it up to an hour off the end of its day. This returns the end of that day.
+/// The order's deadline in the shop's time zone. The catalog moves `pay_by` by days of 24 hours, so a change
+/// to or from summer time leaves it up to an hour off the end of its day. This returns the end of that day.
 std::optional<base::WallTime> deadline_in(const OrderView& order, const std::string& time_zone);
+/// Applies deadline_in() to `pay_by`, and to the invoices that are due then.
+void correct_deadline(OrderView& order, const std::string& time_zone);
 /// The money that has gone back: one sum for each method and each gift card. A failed refund does not count.
 std::vector<Payment> refunds_by_way(const OrderView& order);
 /// The same for the money that a sale has taken, also for the gift cards that it has sold.

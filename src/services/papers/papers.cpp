@@ -111,7 +111,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
 /// The order's JSON, and the sums and comparisons that Mustache cannot make.
 Values order_values(const Shop& settings, roles::ShownOrder order) {
     describe_delivery(settings, order);
-    order.pay_by = shop::deadline_in(order, settings.time_zone);
+    shop::correct_deadline(order, settings.time_zone);
     if (order.currency.empty()) order.currency = settings.currency;
     const bool collected = is_collected(settings, order);
     if (collected) order.address_lines.clear();
@@ -305,6 +305,8 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
         issuer.bank_details = invoice.issuer.bank_details;
 
     Values values = json_of(invoice).as_object();
+    if (invoice.due_at && invoice.due_at == order.pay_by)
+        values["due_at"] = json_of(shop::deadline_in(order, issuer.time_zone));
     add_titles(values["lines"], order);
     for (std::size_t i = 0; i < invoice.lines.size(); ++i)
         if (const shop::InvoiceLine& line = invoice.lines[i];

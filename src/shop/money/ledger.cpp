@@ -322,6 +322,13 @@ std::optional<base::WallTime> deadline_in(const OrderView& order, const std::str
     return has_slipped ? later_by(*order.pay_by, -slip.count()) : *order.pay_by;
 }
 
+void correct_deadline(OrderView& order, const std::string& time_zone) {
+    const auto stored = std::exchange(order.pay_by, deadline_in(order, time_zone));
+    if (stored == order.pay_by || !order.invoices) return;
+    for (Invoice& invoice : *order.invoices)
+        if (invoice.due_at == stored) invoice.due_at = order.pay_by;
+}
+
 bool is_on_hold(const OrderView& order) {
     const auto puts_in_doubt = [](const std::string& flag) {
         return flag == "disputed" || flag == "refunded_open" || flag == "refund_unexplained";

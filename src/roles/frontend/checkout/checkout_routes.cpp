@@ -153,6 +153,7 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
     // A discount gives way to Stripe's minimum, unless the card leaves nothing for Stripe.
     const bool is_too_small = quoted != nullptr && quoted->quote.total > 0 && quoted->quote.total < rest_min;
     if (is_too_small && wanted.terms && (!card || card->balance < rest_min)) {
+        CO_CHECK(co_await context.levels.require(15, request.deadline));
         wanted.rest_min = rest_min;
         CO_TRY(raised, co_await context.link.quote(wanted, request.deadline));
         priced = std::move(raised);

@@ -35,6 +35,7 @@ Checking<std::vector<ShownOrder>> open_orders(const RouteContext& context, shop:
         for (bool more = true; more;) {
             CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, deadline));
             for (ShownOrder& order : page.orders) {
+                shop::correct_deadline(order, context.settings.last()->settings.time_zone);
                 order.overdue = is_overdue(order, context.node.scheduler.wall_now());
                 const bool is_open = credits ? shop::balance_of(order) < 0 && !order.is_test()
                                              : order.invoice() != nullptr && shop::amount_due(order) > 0;

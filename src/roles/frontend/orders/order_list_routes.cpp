@@ -101,11 +101,13 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         });
         found = std::move(page);
     } while (searches && found.orders.empty() && found.next && clock.now() < stop);
+    const auto view = co_await context.settings.read_or_last();
+    for (ShownOrder& order : found.orders)
+        shop::correct_deadline(order, view->settings.time_zone);
     std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {
         return !has_need(order, order.person, filter.needs, filter.with_tests) ||
                (filter.needs == "overdue" && !is_overdue(order, now));
     });
-    const auto view = co_await context.settings.read_or_last();
     for (ShownOrder& order : found.orders)
         complete_order(context, view->settings, order, request);
     co_return Reply(found).with("Cache-Control", "no-store");
@@ -267,7 +269,7 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     const bool staff = is_staff(context.config, request);
     order.complete(context.config.currency, staff);
     if (order.is_checkout()) papers::describe_delivery(settings, order);
-    order.pay_by = shop::deadline_in(order, settings.time_zone);
+    shop::correct_deadline(order, settings.time_zone);
     order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
     if (order.customer != 0 && !order.person) order.steps.clear(); // an erasure ends their undoing

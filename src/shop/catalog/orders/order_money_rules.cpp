@@ -148,10 +148,10 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id, bool customer_e
         return undo();
     if (auto refusal = refuse_removal({*known})) return std::move(*refusal);
 
-    const bool had_repaid_shipping = by_purposes() && !order_.is_cancelled() && order_.charges.back() == 0;
+    const bool had_free_shipping = by_purposes() && !order_.is_cancelled() && order_.charges.back() == 0;
     remove_refund(*known, "");
     // The shop owes a withdrawn order's shipping again, as after a return whose refund comes later.
-    const bool charges_shipping = had_repaid_shipping && order_.charges.back() > 0;
+    const bool charges_shipping = had_free_shipping && order_.charges.back() > 0;
     const std::int64_t shipping =
         charges_shipping && catalog_.rules_level() >= 15 ? shipping_of_withdrawal({}) : 0;
     return shipping == 0 ? done() : adjust({.shipping = true, .amount = -shipping, .reason = "withdrawn"});

@@ -148,6 +148,18 @@ TEST_CASE("the end of an embargo in summer time moves no deadline", "[api][embar
     CHECK(at.shows(R"({"embargo": null})").text("/pay_by") == deadline);
 }
 
+TEST_CASE("an invoice of the winter is due on the day that its order names in summer", "[api][embargo]") {
+    Embargo at;
+    at.publish("2026-07-24");
+    at.place("{}");
+    at.shop.staff.post(at.path + "/invoices?confirm=incomplete-invoice").expect(201);
+    const auto order = at.shows("{}");
+    CHECK(order.text("/invoices/0/due_at") == order.text("/pay_by"));
+    const std::string paper = at.path + "/papers/" + order.text("/invoices/0/number");
+    CHECK_THAT(at.shop.staff.with("Accept", "text/plain").get(paper).expect(200).response.body,
+               Contains("August 7") || Contains("7 August"));
+}
+
 TEST_CASE("an order of the summer lapses at the winter's midnight", "[api][embargo]") {
     Embargo at;
     at.skip(std::chrono::days(150));
