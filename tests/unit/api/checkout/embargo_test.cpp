@@ -169,11 +169,13 @@ TEST_CASE("an order of the summer lapses at the winter's midnight", "[api][embar
     CHECK_THAT(at.last_mail(), Contains("16") && !Contains("22:59") && !Contains("10:59"));
 
     // Cancellations pause after the jump, so the order would be listed as overdue.
-    const base::WallTime midnight =
-        base::start_of_day(base::parse_day("2026-11-17").value(), "Europe/Berlin");
-    at.skip(
-        base::milliseconds(static_cast<std::int64_t>(midnight) - static_cast<std::int64_t>(at.shop.now())) -
-        std::chrono::minutes(10));
+    const auto time_until = [&](const char* day) {
+        const base::WallTime midnight = base::start_of_day(base::parse_day(day).value(), "Europe/Berlin");
+        return base::milliseconds(static_cast<std::int64_t>(midnight) -
+                                  static_cast<std::int64_t>(at.shop.now()));
+    };
+    at.skip(time_until("2026-11-02") + std::chrono::minutes(2));
+    at.skip(time_until("2026-11-17") - std::chrono::minutes(10));
     at.shows(R"({"status": "open", "overdue": null})");
     at.shop.staff.get("/v1/overdue").expect(200, R"({"orders": []})");
     at.skip(std::chrono::minutes(11));

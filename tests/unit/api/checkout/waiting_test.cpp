@@ -154,10 +154,10 @@ TEST_CASE("the time to pay begins when the order is complete, and its book is ou
     if (is_out) at.edit(R"({"arrives": "2026-03-01"})").expect(200);
     at.deliver(2).expect(200, R"({"books": [{"stock": 1}]})");
     CHECK_THAT(at.shows(R"({"lines": [{"waiting": null}]})").text("/pay_by"),
-               Catch::StartsWith(is_out ? "2026-03-09T22:59:5" : "2026-04-22T22:59:5"));
+               Catch::StartsWith(is_out ? "2026-03-09T22:59:5" : "2026-04-22T21:59:5"));
     CHECK_THAT(at.last_mail(),
                Contains("Your order 2 is complete") &&
-                   Contains(is_out ? "by March 9, 2026. " : "by April 23, 2026")); // summer time
+                   Contains(is_out ? "by March 9, 2026. " : "by April 22, 2026")); // summer time
     CHECK(at.needing("payment") == "[1,2]");
 }
 
