@@ -199,6 +199,7 @@ void add_books_and_orders(Places& places) {
 void add_components(Places& places) {
     places.request<roles::json::NoMembers>("/v1/gift-card-releases post");
     places.component<shop::Entry>("JournalEntry", Source::own);
+    places.response<roles::json::ShownQuote>("/v1/quotes post"); // it has all members of PricedLines
     places.component<shop::OwnerPage>("Page", Source::own);
     places.component<roles::json::SoldCards>("SoldGiftCards", Source::own);
     places.component<roles::ShownSettings>("Settings", Source::own);
