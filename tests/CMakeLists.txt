@@ -1,6 +1,8 @@
-# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l] [HALVES])
+# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l] [HALVES]
+#                 [ONLY_TOP | WITHOUT_TOP])
 #
 # Every *_test.cpp below FOLDER becomes part of the Catch2 program <name>, which CTest runs as one test.
+# ONLY_TOP takes the files directly in FOLDER, and WITHOUT_TOP those of its subfolders.
 # With HALVES, it runs every second file as <name>_2, so that two processors can share a long program.
 # The files are compiled as one, so each has a namespace of its own name.
 # The configuration fails when a *_test.cpp belongs to no program.
@@ -34,9 +36,15 @@ set_property(GLOBAL PROPERTY BOOKSTORE_TEST_FILES "")
 set(BOOKSTORE_TEST_FILTER "" CACHE STRING "The Catch2 tests that CTest runs, e.g. ~[heavy]; empty: all")
 
 function(bookstore_tests name)
-  cmake_parse_arguments(ARG HALVES "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "HALVES;ONLY_TOP;WITHOUT_TOP" "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
   file(REAL_PATH ${ARG_FOLDER} folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*_test.cpp)
+  file(GLOB top ${folder}/*_test.cpp)
+  if(ARG_ONLY_TOP)
+    set(sources ${top})
+  elseif(ARG_WITHOUT_TOP)
+    list(REMOVE_ITEM sources ${top})
+  endif()
   set_property(GLOBAL APPEND PROPERTY BOOKSTORE_TEST_FILES ${sources})
   if(NOT sources)
     message(FATAL_ERROR "test program ${name}: no *_test.cpp below tests/${ARG_FOLDER}")
@@ -73,16 +81,22 @@ endfunction()
 
 option(BOOKSTORE_UNIT_TESTS "Build the unit tests unless targets are named" ON)
 add_custom_target(unit_tests) # what scripts/test -L unit builds
+add_custom_target(quick_unit_tests) # what scripts/test builds: all but unit_retail
 set(roles_tests_need server)
 set(api_tests_need server ctl)
 set(ctl_tests_need lab)
-set(api_tests_options HALVES)
-set(asio_layers net http rpc cluster replication offline outside protocol papers findings roles api ctl lab)
+set(api_tests_options ONLY_TOP)
+set(asio_layers net http rpc cluster replication offline outside protocol papers findings roles api retail ctl lab)
 foreach(layer base record shop import verify consensus storage ${asio_layers})
   if(NOT ${layer}_tests_need)
     set(${layer}_tests_need ${layer})
   endif()
-  bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit ${${layer}_tests_options})
+  if(layer STREQUAL retail)
+    bookstore_tests(unit_retail FOLDER unit/api NEEDS server ctl LABEL unit WITHOUT_TOP HALVES) # the features' API
+  else()
+    bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit ${${layer}_tests_options})
+    add_dependencies(quick_unit_tests unit_${layer})
+  endif()
   add_dependencies(unit_tests unit_${layer})
   if(NOT BOOKSTORE_UNIT_TESTS)
     set_target_properties(unit_${layer} PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -93,8 +107,8 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
     target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()
 endforeach()
-set_tests_properties(unit_api unit_api_2 PROPERTIES COST 60) # long tests start first
-set_tests_properties(unit_roles unit_storage PROPERTIES COST 30)
+set_tests_properties(unit_retail unit_retail_2 PROPERTIES COST 60) # long tests start first
+set_tests_properties(unit_api unit_roles unit_shop unit_storage PROPERTIES COST 30)
 set_tests_properties(unit_ctl unit_http unit_outside PROPERTIES PROCESSORS 2 COST 20) # these mostly wait for timers
 add_library(api_shop OBJECT unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
                             sim/shop/network.cpp)
@@ -102,6 +116,7 @@ target_link_libraries(api_shop PRIVATE catch_main bookstore_server bookstore_ctl
 set_target_properties(api_shop PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 target_precompile_headers(api_shop REUSE_FROM unit_net)
 target_link_libraries(unit_api PRIVATE api_shop)
+target_link_libraries(unit_retail PRIVATE api_shop)
 # Only for these files: with an absolute path in its flags, ccache cannot share an object between checkouts.
 set_source_files_properties(unit/cluster/config_manual_test.cpp unit/shop/replay_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")
