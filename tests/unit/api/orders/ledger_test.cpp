@@ -275,7 +275,7 @@ struct Year {
 
 TEST_CASE_METHOD(Year, "after a year with kills and a restore, hledger agrees with Stripe and the reports",
                  "[api][ledger][year][heavy]") {
-    INFO("replay: unit_api [year] --rng-seed " << Catch::rngSeed());
+    INFO("replay: unit_retail [year] --rng-seed " << Catch::rngSeed());
     in_us = GENERATE(false, true);
     if (in_us) staff.patch("/v1/settings", in_massachusetts).expect(200);
     const int stride = std::getenv("TEST_ALL") != nullptr ? 1 : 28;
