@@ -199,7 +199,6 @@ void add_books_and_orders(Places& places) {
 void add_components(Places& places) {
     places.request<roles::json::NoMembers>("/v1/gift-card-releases post");
     places.component<shop::Entry>("JournalEntry", Source::own);
-    places.response<roles::json::ShownQuote>("/v1/quotes post"); // it has all members of PricedLines
     places.component<shop::OwnerPage>("Page", Source::own);
     places.component<roles::json::SoldCards>("SoldGiftCards", Source::own);
     places.component<roles::ShownSettings>("Settings", Source::own);
@@ -213,6 +212,8 @@ void add_components(Places& places) {
     places.refusal<shop::TotalChanged>();
     places.refusal<shop::CodeRefused>();
     places.refusal<shop::CardBalance>();
+    // The last record of a shared schema counts, and only this one has all members of PricedLines.
+    places.response<roles::json::ShownQuote>("/v1/quotes post");
 }
 
 /// The patch shares the schemas of deliveries and taxes with the answer.
