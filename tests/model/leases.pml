@@ -16,6 +16,8 @@
  * from after the pause. For this the leader gives each registration a higher number, and every grant repeats it. One bit
  * stands for the number: whether it is higher than the last one that the frontend has taken.
  *
+ * Here a leader is elected only after its predecessor's own lease has ended. takeover.pml has an election at any moment.
+ *
  * A leader may refuse any request, which covers every rule for probation. The frontend then drops its lease.
  *
  * Not modelled, because it only shortens grants: a frontend that has not acknowledged an invalidation is granted no more

@@ -1,7 +1,7 @@
 /* Leases while frontends are added and retired, for the model checker Spin: replication::Roster, roles::plan_roster,
  * catalog::InvalidationBarrier and cluster::LeaseTable. leases.pml has the messages of a lease and the authority of a
- * leader. This model takes from there that a frontend's lease ends no later than the leader's record of it, and that
- * a leader grants nothing once its successor may be elected.
+ * leader, and takeover.pml the renewals of a deposed one. This model takes from there that a frontend's lease ends no
+ * later than the leader's record of it, and that L covers a predecessor's last renewal.
  *
  * Any number of leaders follow each other. Each has every committed roster; an uncommitted one may survive an election
  * or not. Each has a file of its own, which may name any frontends. Two frontends go through all standings
