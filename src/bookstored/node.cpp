@@ -11,6 +11,7 @@
 #include "roles/group/clock_exchange.hpp"
 #include "roles/group/debug_log.hpp"
 #include "roles/group/group_member.hpp"
+#include "roles/group/witness.hpp"
 
 namespace bookstore::server {
 
@@ -133,6 +134,7 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& host, const Dis
     nodes.insert(nodes.begin(), make_process_gauges(context, *nodes.back()));
     context.transport.set_gate(context.gate);
     answer_announcements(context);
+    serve_as_witness(context);
     answer_reports(context, *nodes.back(), std::move(more_metrics));
     return nodes;
 }

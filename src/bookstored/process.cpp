@@ -41,6 +41,7 @@
 
 #include "bookstored/certificates.hpp"
 #include "bookstored/currency_watch.hpp"
+#include "bookstored/kernel_runs.hpp"
 #include "bookstored/process_metrics.hpp"
 #include "bookstored/reload_socket.hpp"
 #include "bookstored/systemd.hpp"
@@ -316,6 +317,7 @@ private:
     http::Client client_;
     http::Client notice_client_{loop_, *scheduler_, {.body_bytes_max = 4'096}, connect_};
     std::unique_ptr<base::Timer> notice_timer_;
+    KernelRuns local_runs_{loop_, *scheduler_};
     std::unique_ptr<outside::Network> outside_;       ///< null in a rehearsal
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     CurrencyWatch currency_{context()};
@@ -412,15 +414,17 @@ void Process::use_tls() {
 }
 
 roles::NodeContext Process::context() {
-    return {config_,
-            loop_.get_executor(),
-            *scheduler_,
-            random_,
-            metrics_,
-            transport_,
-            [this](const std::string& reason) { fatal(reason); },
-            outside_.get(),
-            directory_};
+    roles::NodeContext made{config_,
+                            loop_.get_executor(),
+                            *scheduler_,
+                            random_,
+                            metrics_,
+                            transport_,
+                            [this](const std::string& reason) { fatal(reason); },
+                            outside_.get(),
+                            directory_};
+    made.local_runs = &local_runs_;
+    return made;
 }
 
 /// An announcement always passes: it tells a new replica, or one that is behind, that there is a roster.

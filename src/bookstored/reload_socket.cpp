@@ -18,54 +18,31 @@
 namespace bookstore::server {
 namespace {
 
-using LocalProtocol = boost::asio::local::stream_protocol;
-
 constexpr std::string_view reload_applied = "applied";
 constexpr std::size_t reload_answer_bytes_max = 4'096;
 constexpr std::chrono::seconds reload_time_max{60};
 
 /// Containers that share a network have equal process ids, so the name also has the namespace of the id.
-LocalProtocol::endpoint reload_address(pid_t process) {
+std::string reload_name(pid_t process) {
     struct stat ids{};
     ::stat("/proc/self/ns/pid", &ids);
-    return {std::string(1, '\0') + "bookstored/reload/" + std::to_string(ids.st_ino) + "/" +
-            std::to_string(process)};
-}
-
-/// No process and no user when the kernel does not say.
-ucred peer_of(LocalProtocol::socket& socket) {
-    ucred peer{0, static_cast<uid_t>(-1), static_cast<gid_t>(-1)};
-    socklen_t size = sizeof peer;
-    ::getsockopt(socket.native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size);
-    return peer;
+    return "reload/" + std::to_string(ids.st_ino) + "/" + std::to_string(process);
 }
 
 } // namespace
 
 ReloadSocket::ReloadSocket(boost::asio::io_context& loop, base::Scheduler& scheduler, Reload reload)
-    : scheduler_(scheduler), reload_(std::move(reload)), acceptor_(loop) {
+    : reload_(std::move(reload)) {
     try {
-        acceptor_ = Protocol::acceptor(loop, reload_address(::getpid()));
-        accept();
+        listener_.emplace(loop, scheduler, reload_name(::getpid()),
+                          std::bind_front(&ReloadSocket::answer, this));
     } catch (const boost::system::system_error& e) {
         base::log::warning("cannot listen for bookstored --reload; only SIGHUP reloads",
                            {{"reason", e.code().message()}});
     }
 }
 
-void ReloadSocket::accept() {
-    acceptor_.async_accept([this](boost::system::error_code error, Protocol::socket caller) {
-        if (error == boost::asio::error::operation_aborted) return;
-        if (error) { // out of descriptors, most likely: trying again at once would spin
-            retry_ = scheduler_.after(base::seconds(1), [this] { accept(); });
-            return;
-        }
-        answer(caller);
-        accept();
-    });
-}
-
-void ReloadSocket::answer(Protocol::socket& caller) {
+void ReloadSocket::answer(LocalSocket& caller) {
     const uid_t user = peer_of(caller).uid;
     std::string text =
         user == 0 || user == ::geteuid() ? reload_() : "only root and its own user may ask for it";
@@ -77,11 +54,8 @@ void ReloadSocket::answer(Protocol::socket& caller) {
 void request_reload(int process) {
     const std::string name = "process " + std::to_string(process);
     boost::asio::io_context loop{1};
-    LocalProtocol::socket socket(loop, LocalProtocol());
-    socket.non_blocking(true); // connect() would wait for as long as the queue of a stopped process is full
-    const auto address = reload_address(process);
-    if (::connect(socket.native_handle(), address.data(), static_cast<socklen_t>(address.size())) != 0 ||
-        peer_of(socket).pid != process) // anybody can listen on an abstract name
+    LocalSocket socket(loop);
+    if (connect_local(socket, reload_name(process)).pid != process)
         throw std::runtime_error(name + " takes no requests to reload; if it is a bookstored, send it SIGHUP "
                                         "and read its log");
     std::string answer;

@@ -6,13 +6,10 @@
 /// Each process listens on an abstract Unix socket that is named after its process id. A connection is the
 /// request. The answer is "applied" or the reason of the refusal, and then the process closes the connection.
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
-
-#include <bookstore/platform/base/scheduler.hpp>
+#include "bookstored/local_socket.hpp"
 
 namespace bookstore::server {
 
@@ -27,15 +24,10 @@ public:
     ReloadSocket(boost::asio::io_context& loop, base::Scheduler& scheduler, Reload reload);
 
 private:
-    using Protocol = boost::asio::local::stream_protocol;
+    void answer(LocalSocket& caller);
 
-    void accept();
-    void answer(Protocol::socket& caller);
-
-    base::Scheduler& scheduler_;
     Reload reload_;
-    Protocol::acceptor acceptor_;
-    std::unique_ptr<base::Timer> retry_;
+    std::optional<LocalListener> listener_;
 };
 
 } // namespace bookstore::server

@@ -281,7 +281,7 @@ const std::array keys{
 
     Key{"consensus", "election-ms", "MS", "300", "ms", {10, minute_ms}, "",
         "Shortest time without heartbeats after which a follower starts an election; the longest is twice that. A "
-        "failover takes about 1.7 times as long.",
+        "failover after a pause or a lost host takes about 1.7 times as long. A killed leader is replaced at once.",
         [](Config& c, uint64_t v) { c.timings.election = ms(v); }},
     Key{"consensus", "feature-level-max", "N", "1000", "", {1, 1'000}, "",
         "The highest feature level (version of stored data and messages) that this process supports. Before an upgrade "
@@ -296,7 +296,7 @@ const std::array keys{
 
     Key{"cache", "lease-ms", "MS", "1000", "ms", {10, minute_ms}, "",
         "How long a frontend may answer from its cache without hearing from the catalog leader. A frontend that "
-        "dies delays writes once, by at most as long.",
+        "is paused, cut off or lost with its host delays writes once, by about as long.",
         [](Config& c, uint64_t v) { c.timings.lease = ms(v); }},
     Key{"cache", "lease-renewal-ms", "MS", "250", "ms", {1, minute_ms}, "",
         "How often a frontend renews its lease. Less than lease-ms.",

@@ -10,8 +10,7 @@
 namespace bookstore::cluster {
 namespace {
 
-/// Between two rounds of a call that searches for the leader. A failover takes up to this much longer than
-/// its election.
+/// Between two rounds of a call that searches for the leader, unless set_leader() names one meanwhile.
 constexpr base::Duration pause_max = base::milliseconds(50);
 /// After this time a waiting call checks whether it may start its own search.
 constexpr base::Duration recheck_interval = base::milliseconds(200);
@@ -37,7 +36,9 @@ struct LeaderClient::Search {
     bool no_leader = false;                 ///< a whole round has found none
     std::size_t active = 0;                 ///< calls that go round all members meanwhile
     std::uint64_t finds = 0;                ///< how often a leader has answered or was named
+    std::uint64_t names = 0;                ///< how often a leader was named
     std::deque<net::Promise<bool>> waiting; ///< each for recheck_interval or less
+    std::deque<net::Promise<bool>> pausing; ///< between two rounds
 
     bool is_full() const { return no_leader && active >= searches_max; }
     void found() {
@@ -83,9 +84,10 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
     std::optional<Searching> searching;
     while (scheduler_.now() < deadline) {
         if (!searching && search_->is_full()) {
-            co_await wait_for_leader(std::min(deadline, scheduler_.now() + recheck_interval));
+            co_await wait_in(search_->waiting, std::min(deadline, scheduler_.now() + recheck_interval));
             continue;
         }
+        const std::uint64_t names = search_->names;
         std::vector<bool> asked(group_.slots.size());
         for (auto member = next_member(asked); member; member = next_member(asked)) {
             const base::TimePoint now = scheduler_.now();
@@ -119,7 +121,7 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
         search_->no_leader = true;
         if (!searching && search_->is_full()) continue;
         if (!searching) searching.emplace(search_);
-        co_await net::sleep_until(scheduler_, retry.next_round(scheduler_.now()));
+        if (search_->names == names) co_await wait_in(search_->pausing, retry.next_round(scheduler_.now()));
     }
     co_return retry.failure();
 }
@@ -136,9 +138,9 @@ std::optional<std::size_t> LeaderClient::next_member(std::vector<bool>& asked) c
     return std::nullopt;
 }
 
-boost::asio::awaitable<void> LeaderClient::wait_for_leader(base::TimePoint until) {
+boost::asio::awaitable<void> LeaderClient::wait_in(std::deque<net::Promise<bool>>& waiting,
+                                                   base::TimePoint until) {
     net::Promise<bool> found;
-    auto& waiting = search_->waiting;
     while (!waiting.empty() && waiting.front().given()) // timed out
         waiting.pop_front();
     waiting.push_back(found);
@@ -152,6 +154,9 @@ void LeaderClient::set_leader(const net::Endpoint& leader) {
     if (found == group_.slots.end()) return;
     leader_ = static_cast<std::size_t>(found - group_.slots.begin());
     search_->found();
+    ++search_->names;
+    for (const auto& call : std::exchange(search_->pausing, {}))
+        call.set(true);
 }
 
 } // namespace bookstore::cluster

@@ -1,6 +1,7 @@
 #include <bookstore/cluster/lease.hpp>
 
 #include <algorithm>
+#include <ranges>
 
 #include <bookstore/platform/base/error.hpp>
 #include <bookstore/platform/base/mutant.hpp>
@@ -30,8 +31,9 @@ bool Probation::has(unsigned frontend) const {
     return record != records_.end() && record->second.active;
 }
 
-LeaseTable::LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin, base::Duration slow)
-    : first_frontends_(frontends), lease_(lease), margin_(margin), slow_(slow) {
+LeaseTable::LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin, base::Duration slow,
+                       base::Duration overlap)
+    : first_frontends_(frontends), lease_(lease), margin_(margin), slow_(slow), overlap_(overlap) {
     INVARIANT(lease > base::Duration::zero() && margin >= base::Duration::zero());
     for (unsigned id = 0; id < first_frontends_; ++id)
         frontends_.insert(id);
@@ -43,16 +45,38 @@ void LeaseTable::lead(std::uint64_t term, base::TimePoint now) {
     term_ = term;
     announced_ = 0;
     registered_.clear();
+    admitted_.clear();
     leases_.clear();
-    // Predecessors granted leases only while they were the only leader, so all of them are older than `now`.
-    predecessor_until_ = MUTANT("ignores-predecessors-leases") ? now : now + lease_ + margin_;
+    const base::TimePoint last_renewal = MUTANT("forgets-deposed-renewals") ? now : now + overlap_;
+    predecessor_until_ = MUTANT("ignores-predecessors-leases") ? now : last_renewal + lease_ + margin_;
+    if (MUTANT("counts-death-as-registration")) registered_.insert_range(dead_ | std::views::keys);
 }
 
 void LeaseTable::step_down() {
     leading_ = false;
     announced_ = 0;
     registered_.clear();
+    admitted_.clear();
     leases_.clear();
+}
+
+void LeaseTable::admit(FrontendSession who, std::uint64_t term) {
+    const auto dead = dead_.find(who.frontend);
+    const bool has_died = dead != dead_.end() && dead->second == who.session;
+    if (leading_ && term == term_ && !has_died) admitted_[who.frontend] = who.session;
+}
+
+bool LeaseTable::is_admitted(FrontendSession who) const {
+    const auto holder = admitted_.find(who.frontend);
+    return holder != admitted_.end() && holder->second == who.session;
+}
+
+// A death is no registration: the next run of that frontend may have a lease of a predecessor.
+void LeaseTable::died(FrontendSession who) {
+    if (!frontends_.contains(who.frontend)) return;
+    if (is_admitted(who)) admitted_.erase(who.frontend);
+    dead_[who.frontend] = who.session;
+    leases_.erase(who);
 }
 
 bool LeaseTable::leading() const {
@@ -105,7 +129,8 @@ std::optional<LeaseGrant> LeaseTable::ask(FrontendSession who, std::uint64_t kno
     const bool behind = lease->second.acknowledged < announced_;
     const base::TimePoint from = behind ? std::min(now, announced_at_) : now;
     const base::Duration left = std::max(base::Duration::zero(), from + lease_ - now);
-    lease->second.until = std::max(lease->second.until, from + lease_ + margin_);
+    // If this grant is lost, the frontend may go on renewing with a deposed leader.
+    lease->second.until = std::max({lease->second.until, from + lease_ + margin_, predecessor_until_});
     if (MUTANT("registers-at-committed")) return LeaseGrant{term_, fence, left, lease->second.epoch};
     return LeaseGrant{term_, std::max(fence, announced_), left, lease->second.epoch};
 }

@@ -26,7 +26,8 @@ simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
                         ignores-late-payment reads-stale-customer trusts-own-clock drops-refused-mail
                         refunds-at-average-rate repeats-invoice-number overtakes-queue gives-copy-twice
                         takes-from-oldest undo-keeps-stock keeps-whole-discount forgets-refund-purpose keeps-write-off
-                        overdraws-gift-card forgets-refused-checkout)
+                        overdraws-gift-card forgets-refused-checkout forgets-deposed-renewals admits-unconfirmed
+                        admits-twin takes-refusal-for-death counts-death-as-registration)
 set_tests_properties(sim_shop_mutants PROPERTIES COST 50)
 
 # Short enough for a build that is not optimised. The fifth shop has a checkout.

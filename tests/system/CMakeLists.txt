@@ -42,7 +42,7 @@ endforeach()
 
 # Long tests start first. The cost is about a test's seconds.
 foreach(test fault_scripts=90 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=70 faults=45 alerts=40
-             scrub=45 stripe=35 reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35
+             scrub=45 dead_process=35 stripe=35 reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35
              openapi=30 torture_checkouts=40 following=40 upgrade=50 true_alarms=100)
   string(REGEX MATCH "(.*)=(.*)" matched ${test})
   set_tests_properties(system_${CMAKE_MATCH_1}_test PROPERTIES COST ${CMAKE_MATCH_2})

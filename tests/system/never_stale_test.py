@@ -4,10 +4,11 @@ import threading
 import unittest
 
 from support import http
+from support.clients import Clients
 from support.network import Network, needs_network
 from support.shop import TIMEOUT_S, Shop, wait_until
 
-BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 0, 'stock': 100} for i in range(1, 4)]
+BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 0, 'stock': 100_000} for i in range(1, 4)]
 READS = ('/lookup?item=1', '/v1/books/1', '/search?topic=ds', '/v1/books?q=book')
 
 
@@ -127,6 +128,49 @@ class NeverStale(unittest.TestCase):
                 for reader in shop.of('frontend'):
                     self.see(reader)
                 self.assertEqual(self.cost, shop.wait_agreement()[0]['cost'])
+
+    def check_orders(self, shop, clients):
+        """Each answered purchase has taken one copy, and no other has."""
+        self.assertEqual(([], []), (clients.failed, clients.wrong))
+        self.assertEqual(len(clients.orders), len(set(clients.orders.values())))
+        self.assertEqual(BOOKS[1]['stock'] - len(clients.orders), shop.wait_agreement()[1]['stock'])
+
+    @needs_network
+    def test_a_living_leader_is_taken_for_dead_while_a_frontend_restarts(self):
+        network = Network()
+        self.addCleanup(network.close)
+        shop = self.shop(network)
+        writer, reader = shop.of('frontend')
+        with Clients(shop, buyers=2, items=(2,), pace=0.02) as clients:
+            for restarts in (False, True, True):
+                leader = shop.wait_leader('catalog')
+                network.refuse(leader.host, [p.host for p in shop.processes.values() if p not in (leader, reader)])
+                if restarts:
+                    reader.kill()
+                    reader.start()
+                    wait_until(reader.readiness, what='the frontend listening')
+                for _ in range(5):
+                    self.write(writer)
+                    self.assertIn(self.look(reader, READS[0]), (None, self.cost))
+                network.accept_all()
+                self.see(reader)
+                shop.wait_settled()
+        self.assertTrue(any('suspects that the leader' in line for p in shop.of('catalog') for line in p.log_lines()))
+        self.check_orders(shop, clients)
+
+    @needs_network
+    def test_a_living_frontend_is_taken_for_dead(self):
+        network = Network()
+        self.addCleanup(network.close)
+        shop = self.shop(network)
+        writer, reader = shop.of('frontend')
+        with Clients(shop, buyers=2, items=(2,), pace=0.02) as clients:
+            network.refuse(reader.host, [p.host for p in shop.processes.values() if p is not reader])
+            self.write(writer)
+            self.assertIsNone(self.look(reader, READS[0]))
+            network.accept_all()
+            self.see(reader)
+        self.check_orders(shop, clients)
 
 
 if __name__ == '__main__':

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
 /// Calls to the current leader of a replicated group.
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,7 +33,7 @@ public:
     boost::asio::awaitable<base::result<std::string>> call(rpc::Method method, std::string request,
                                                            base::TimePoint deadline, Repeat repeat);
 
-    /// This member leads, according to its heartbeat or its announcement.
+    /// This member leads, according to its heartbeat or its announcement. Wakes the waiting calls.
     void set_leader(const net::Endpoint& leader);
     /// The members have changed. Calls in progress continue with the new ones.
     void set_group(Group group);
@@ -44,7 +45,7 @@ private:
     class Searching;
 
     std::optional<std::size_t> next_member(std::vector<bool>& asked) const;
-    boost::asio::awaitable<void> wait_for_leader(base::TimePoint until);
+    boost::asio::awaitable<void> wait_in(std::deque<net::Promise<bool>>& waiting, base::TimePoint until);
 
     rpc::Transport& transport_;
     base::Scheduler& scheduler_;

@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// Leases of frontends on cached answers, pure: the leader's table and the frontend's own lease.
-/// tests/model/leases.pml is this protocol, with the same names. Each end uses its own monotonic clock; only
-/// durations are sent.
+/// tests/model/leases.pml and takeover.pml are this protocol, with the same names. Each end uses its own
+/// monotonic clock; only durations are sent.
 ///
 /// Invariants, whatever messages are lost, delayed or repeated:
 ///   1. A frontend never uses a lease for longer than the table keeps it. The frontend counts from before its
@@ -13,6 +13,7 @@
 ///      that term: grants and invalidations may overtake each other.
 ///   4. A grant has the epoch of the grant before it only if the table has kept the lease in between. So a
 ///      frontend whose clock was stopped learns that it has missed invalidations.
+///   5. A deposed leader may go on renewing for a while, but only for sessions that it had admitted before.
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -74,16 +75,15 @@ public:
 
     /// `lease`: what a grant lasts, the same at every replica. `margin`: added at this end for clock drift.
     /// `frontends`: the ids below it may hold a lease, until set_frontends().
-    /// `slow`: see Timings::slow().
+    /// `slow`: see Timings::slow(). `overlap`: for how long a deposed leader may still renew leases.
     LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin,
-               base::Duration slow = base::Duration::max());
+               base::Duration slow = base::Duration::max(), base::Duration overlap = {});
 
     /// The frontends that may hold a lease, of this leader or an earlier one. Others get none.
     void set_frontends(std::set<unsigned> ids) { frontends_ = std::move(ids); }
 
     /// Became leader of `term`. may_propose() is false until each of these frontends has registered, or the
-    /// longest lease of a predecessor has expired. (The lock of the data directory prevents two processes
-    /// from running as the same frontend.)
+    /// longest lease of a predecessor has expired.
     void lead(std::uint64_t term, base::TimePoint now);
     void step_down();
     bool leading() const;
@@ -92,15 +92,22 @@ public:
     /// renewal, and so drops its cache. Leases stay valid, so no write waits for this.
     void bump_epoch();
 
+    /// Since a request of `who` came, a majority has confirmed this leader in `term`, and `who` has answered
+    /// at its frontend's address. It now holds that id, in place of any other session, until the term ends.
+    void admit(FrontendSession who, std::uint64_t term);
+    bool is_admitted(FrontendSession who) const;
+    /// The kernel has reported the end of `who`'s process. Its lease ends at once, and it gets no other.
+    void died(FrontendSession who);
+
     /// ask() refuses such a frontend. Probation outlasts a term.
     bool on_probation(unsigned frontend) const { return probation_.has(frontend); }
     /// The leader has called `who`, which is on probation. `took`: until the answer; nothing: there was none.
     void probed(FrontendSession who, std::optional<base::Duration> took, base::TimePoint now);
 
-    /// Registers `who`, or renews its lease while that is unbroken in this term. `known_term`: of its current
-    /// registration; a later term than ours means that we are deposed. `fence`: the last index
-    /// proposed or announced. `authority`: until when this leader is sure to be the only one
-    /// (Raft::lease_until()); nothing is granted at or after it. `now`: read before the grant is sent.
+    /// The caller checks is_admitted() first. Registers `who`, or renews its lease while that is unbroken in
+    /// this term. `known_term`: of its current registration; a later term than ours means that we are
+    /// deposed. `fence`: the last index proposed or announced. `authority`: the end of this leader's own
+    /// lease (Raft::lease_until()); nothing is granted at or after it. `now`: read before the grant is sent.
     std::optional<LeaseGrant> ask(FrontendSession who, std::uint64_t known_term, std::uint64_t fence,
                                   base::TimePoint now, base::TimePoint authority);
 
@@ -135,7 +142,7 @@ private:
 
     std::set<unsigned> frontends_;
     unsigned first_frontends_; ///< their number at the start
-    base::Duration lease_, margin_, slow_;
+    base::Duration lease_, margin_, slow_, overlap_;
     Probation probation_{lease_};
     bool leading_ = false;
     std::uint64_t term_ = 0;
@@ -143,7 +150,9 @@ private:
     base::TimePoint announced_at_{};
     std::uint64_t announced_ = 0; ///< index of the pending batch, or 0
     base::TimePoint predecessor_until_{};
-    std::set<unsigned> registered_; ///< frontends that have registered in this term
+    std::set<unsigned> registered_;              ///< frontends that have registered in this term
+    std::map<unsigned, std::uint64_t> admitted_; ///< the session of each frontend, in this term
+    std::map<unsigned, std::uint64_t> dead_;     ///< the last session of each frontend that has died
     std::map<FrontendSession, Lease> leases_;
 };
 

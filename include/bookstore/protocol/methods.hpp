@@ -127,7 +127,7 @@ inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
 // Releases up to 0.5.0 have 0x1001.
 inline constexpr Method<LeaseRequest, LeaseAnswer> lease{0x1002, Callee::catalog};
 inline constexpr Method<Invalidation, InvalidationAnswer> invalidate{0x1003, Callee::process};
-/// One-way, from the catalog's leader to a frontend: NewLeader.
+/// One-way, from the catalog's leader to frontends and order servers: NewLeader.
 inline constexpr rpc::Method new_leader{0x1004};
 inline constexpr Method<FetchJournal, FetchJournalAnswer> fetch_journal{0x1005, Callee::catalog};
 inline constexpr Method<FindReservations, FoundReservations> find_reservations{0x1007, Callee::catalog};
@@ -178,6 +178,10 @@ inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee
 inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
 /// Asks another frontend to call Stripe. Fails with Errc::unreachable if that one cannot connect either.
 inline constexpr Method<StripeCall, StripeAnswer> call_stripe{0x3060, Callee::process};
+/// One-way, from a frontend to all other processes: the FrontendRun that those on its host should watch.
+inline constexpr rpc::Method frontend_runs{0x3070};
+/// One-way, from a witness to the members of the catalog: the FrontendRun whose process has ended.
+inline constexpr rpc::Method frontend_died{0x3071};
 } // namespace method
 
 /// Whether the callee runs an earlier release, which does not have the method. The feature level cannot tell:

@@ -161,7 +161,16 @@ struct InvalidationAnswer {
     static constexpr auto fields() { return list(field(&InvalidationAnswer::session, {.fixed = true})); }
 };
 
-/// Register with this leader now.
+/// One run of a frontend's process.
+struct FrontendRun {
+    std::uint32_t frontend = 0;
+    std::uint64_t session = 0;
+    static constexpr auto fields() {
+        return list(&FrontendRun::frontend, field(&FrontendRun::session, {.fixed = true}));
+    }
+};
+
+/// Frontends register with this leader now, and calls that wait for a leader go on.
 struct NewLeader {
     std::uint64_t term = 0;
     std::uint32_t slot = 0; ///< in the catalog group

@@ -160,6 +160,7 @@ asio::awaitable<void> Client::open(std::shared_ptr<Client> self) {
 
 void Client::on_opened(OpenedStream stream) {
     state_ = State::up;
+    opened_at_ = context_->scheduler.now();
     back_off_ = context_->limits.reconnect_min;
     const bool is_news = std::exchange(last_connect_failed_, false) && !is_urgent_;
     const auto level = is_news ? base::log::Level::info : base::log::Level::debug;
@@ -204,7 +205,13 @@ void Client::on_broken() {
     if (state_ == State::closed) return;
     base::log::debug("peer connection broke", {{"peer", to_string(peer_)}, {"calls", pending_.size()}});
     pending_.fail_all(started);
-    retry_later();
+    // The next attempt shows whether the peer's process has ended. A peer that closes each stream gets
+    // pauses.
+    const auto now = context_->scheduler.now();
+    if (now - opened_at_ >= context_->limits.reconnect_min && now - last_used_ <= unused_time)
+        connect();
+    else
+        retry_later();
     report_state(false);
 }
 

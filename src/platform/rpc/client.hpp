@@ -53,8 +53,8 @@ private:
     base::TimePoint timer_due_;
 };
 
-/// Loop thread only. Connects when first used, and again whenever the stream breaks, until nothing has been
-/// sent for a while. Frames queue while a connection is being made; they fail at once between a failed
+/// Loop thread only. Connects when first used, and again at once when the stream breaks, until nothing has
+/// been sent for a while. Frames queue while a connection is being made; they fail at once between a failed
 /// attempt and the next, and when an attempt has outlasted Limits::connect_time.
 class Client : public std::enable_shared_from_this<Client> {
 public:
@@ -100,7 +100,7 @@ private:
     std::uint64_t greeted_ = 0; ///< the last greeting on the present stream
     base::Duration back_off_;
     int connect_factor_ = 1; ///< of Limits::connect_time
-    base::TimePoint last_used_;
+    base::TimePoint last_used_, opened_at_;
     std::unique_ptr<base::Timer> retry_timer_, queue_timer_;
     std::unique_ptr<base::Timer> address_timer_; ///< while the stream is up
     bool last_connect_failed_ = false;

@@ -70,6 +70,7 @@ struct Core {
     void on(const TransferRequested& request);
     void on(const TermsSkipped& skipped);
     void on(const PeerLost& lost);
+    void on(const LeaderSuspected& suspicion);
     void on(SnapshotInstalled snapshot);
     void on(const SnapshotSent& sent);
     void on(const CompactionRequested& request);
@@ -112,7 +113,15 @@ struct Core {
     /// Starts an election in the next term. `transfer`: at the request of the present leader.
     void campaign(bool transfer);
     void request_votes(VoteRequest request, Term term, DurabilityNeeded needed);
-    void answer_pre_vote(NodeId to, Term term, bool up_to_date);
+    void answer_pre_vote(NodeId to, Term term, const VoteRequest& request, bool up_to_date);
+    /// Has suspected its leader within T, and knows of no election yet.
+    bool suspects() const;
+    /// Another node holds an election: this one gives it time.
+    void end_suspicion();
+    /// The place of `node` among the voters other than the suspected leader, from 0.
+    std::int64_t turn_of(NodeId node) const;
+    /// Of two voters that suspect their leader, exactly one is the better candidate, so they split no vote.
+    bool is_better_candidate(NodeId other, const VoteRequest& request) const;
     void count_votes();
     /// The voter with the longest log, of those that answer; null when none does.
     const Progress* find_successor() const;
@@ -196,6 +205,8 @@ struct Core {
     base::TimePoint election_deadline{};
     /// When this node last heard from a leader, or after a restart may have done so. TimePoint{}: never.
     base::TimePoint leader_contact{};
+    NodeId suspected = no_node; ///< the leader, from LeaderSuspected until the suspicion ends
+    base::TimePoint suspected_at{};
     std::vector<NodeId> votes;              ///< granted to this (pre-)candidate by others
     std::unique_ptr<Leadership> leadership; ///< exactly as leader
     base::TimePoint next_transfer{};        ///< consider_transfer() does nothing before this time

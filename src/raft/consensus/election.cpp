@@ -1,5 +1,6 @@
-// Elections: pre-vote (9.6), vote (3.4), the lease that voters grant a leader (4.2.3), and transfer of
-// leadership (3.10). A vote counts when it is durable, the candidate's own vote included.
+// Elections: pre-vote (9.6), vote (3.4), the lease that voters grant a leader (4.2.3), transfer of
+// leadership (3.10), and the early election after a suspicion. A vote counts when it is durable, the
+// candidate's own vote included.
 #include <algorithm>
 
 #include "raft/consensus/core.hpp"
@@ -13,6 +14,8 @@ constexpr int transfer_pause = 10;
 constexpr int disk_stuck_after = 4;
 /// In T. A leader that has resigned leaves the next election to the others for so long.
 constexpr int resignation_time = 4;
+/// After a suspicion, the voters start their elections T/100 apart.
+constexpr int turns_per_timeout = 100;
 
 } // namespace
 
@@ -40,6 +43,10 @@ void Core::start_pre_vote() {
     const auto extra = base::Duration(random.below(static_cast<std::uint64_t>(quarter.count()) + 1));
     election_deadline =
         now + quarter + extra + (options.tie_breaker ? options.election_timeout : base::Duration{});
+    // The other voters may come to the same suspicion a moment later.
+    if (suspects())
+        election_deadline =
+            now + std::clamp((now - suspected_at) / 2, options.election_timeout / turns_per_timeout, quarter);
     request_votes({.pre = true}, next(hard_state.term), DurabilityNeeded::nothing);
     // A leader that does not contact this node may have removed it; then it answers the join request.
     send(no_node, hard_state.term, JoinRequest{});
@@ -49,7 +56,7 @@ void Core::start_pre_vote() {
 void Core::campaign(bool transfer) {
     if (role == Role::leader) end_leadership();
     role = Role::candidate;
-    leader = no_node;
+    leader = suspected = no_node;
     votes.clear();
     hard_state = {next(hard_state.term), options.self};
     disk.write(hard_state);
@@ -71,7 +78,7 @@ void Core::request_votes(VoteRequest request, Term term, DurabilityNeeded needed
 void Core::receive(NodeId from, Term term, const VoteRequest& request) {
     const bool up_to_date =
         log.is_up_to_date(request.last_index, request.last_term) || MUTANT("ignores-log-in-vote");
-    if (request.pre) return answer_pre_vote(from, term, up_to_date);
+    if (request.pre) return answer_pre_vote(from, term, request, up_to_date);
     // Ignores the term as well: a node that merely lost contact with the leader must not depose it.
     if (in_lease() && !request.transfer) return;
     if (term > hard_state.term) become_follower(term, no_node);
@@ -93,10 +100,51 @@ void Core::receive(NodeId from, Term term, const VoteRequest& request) {
 /// A refusal carries this node's own term. A candidate with the better log and the lower term learns from it
 /// in which term it can win; otherwise two nodes could refuse each other forever, one for its log and one for
 /// its term.
-void Core::answer_pre_vote(NodeId to, Term term, bool up_to_date) {
-    const bool granted = term > hard_state.term && !in_lease() && up_to_date;
+void Core::answer_pre_vote(NodeId to, Term term, const VoteRequest& request, bool up_to_date) {
+    const bool stands_instead = suspects() && is_better_candidate(to, request);
+    const bool granted = term > hard_state.term && !in_lease() && up_to_date && !stands_instead;
     const auto told = granted || MUTANT("hides-term-in-refusal") ? term : hard_state.term;
     send(to, told, VoteReply{.pre = true, .granted = granted});
+
+    if (stands_instead) return start_pre_vote();
+    if (!granted || !suspects()) return;
+    end_suspicion();
+    if (role == Role::pre_candidate) become_follower(hard_state.term, no_node);
+}
+
+bool Core::is_better_candidate(NodeId other, const VoteRequest& request) const {
+    if (!promotable()) return false;
+    const std::pair own(log.last_term(), log.last_index()), theirs(request.last_term, request.last_index);
+    if (own != theirs) return own > theirs;
+    return !options.tie_breaker && turn_of(options.self) < turn_of(other);
+}
+
+std::int64_t Core::turn_of(NodeId node) const {
+    const auto& voters = configuration().voters;
+    return std::count_if(voters.begin(), std::ranges::find(voters, node),
+                         [&](NodeId voter) { return voter != suspected; });
+}
+
+bool Core::suspects() const {
+    return suspected != no_node && now < suspected_at + options.election_timeout;
+}
+
+void Core::end_suspicion() {
+    if (suspects()) election_deadline = now + random_election_timeout() / 4;
+    suspected = no_node;
+}
+
+void Core::on(const LeaderSuspected& suspicion) {
+    if (role != Role::follower || leader == no_node || suspicion.leader != leader) return;
+    if (configurations.at(commit_index).feature_level < options.suspicion_level) return;
+
+    suspected = leader;
+    suspected_at = now;
+    leader_contact = {};
+    if (!promotable() || options.tie_breaker) return;
+    const auto turn = now + turn_of(options.self) * options.election_timeout / turns_per_timeout;
+    election_deadline = std::min(election_deadline, turn);
+    on(Tick{});
 }
 
 void Core::receive(NodeId from, Term term, const VoteReply& reply) {
@@ -127,7 +175,7 @@ void Core::count_votes() {
 
 void Core::on(const PeerLost& lost) {
     if (leadership) return resend_to(lost.peer);
-    if (role != Role::follower || lost.peer != leader || !promotable()) return;
+    if (role != Role::follower || lost.peer != leader || !promotable() || suspects()) return;
     const auto t = options.election_timeout;
     // All survivors notice at the same moment: the random part keeps them from starting elections together.
     const auto extra = base::Duration(random.below(static_cast<std::uint64_t>(t.count()) / 4 + 1));

@@ -114,6 +114,7 @@ void Core::become_follower(Term term, NodeId new_leader) {
     if (term > hard_state.term) {
         hard_state = {term, no_node};
         disk.write(hard_state);
+        end_suspicion();
     }
     role = Role::follower;
     leader = new_leader;

@@ -217,6 +217,7 @@ void Core::heard_from_leader(NodeId from, Term term) {
     INVARIANT(role != Role::leader || term > hard_state.term); // one leader per term
     become_follower(term, from);
     leader_contact = now;
+    suspected = no_node;
     election_deadline = now + random_election_timeout();
 }
 

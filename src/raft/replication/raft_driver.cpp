@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/net/loop.hpp>
 
 #include "raft/replication/node.hpp"
 #include "raft/replication/trace.hpp"
@@ -243,6 +244,31 @@ void RaftDriver::connection_changed(const net::Endpoint& endpoint, bool connecte
         const auto slot = node_.peers.slot_of(node);
         if (slot && node_.options.members[*slot].endpoint == endpoint) step(consensus::PeerLost{node});
     }
+
+    const auto leader = node_.leader_slot();
+    if (raft() == nullptr || node_.is_leader() || !leader ||
+        node_.options.members[*leader].endpoint != endpoint)
+        return;
+    auto task = [node = node_.shared_from_this(), led_by = raft()->leader(), term = raft()->term()] {
+        return node->driver.check_leader(led_by, term);
+    };
+    net::spawn(node_.env.executor, "lost leader", std::move(task));
+}
+
+/// Asks the leader over a new stream. The call fails at once if its process has ended, and a new run of that
+/// process refuses it. Silence says nothing; the election time-out deals with that.
+boost::asio::awaitable<void> RaftDriver::check_leader(consensus::NodeId leader, consensus::Term term) {
+    const auto deadline = node_.env.scheduler.now() + node_.options.election_timeout;
+    const auto answer = co_await node_.peers.call(node_.peers.slot_of(leader), GroupMethod::read_index,
+                                                  std::string(), deadline);
+    if (answer || answer.error() == base::Errc::timed_out || answer.error() == base::Errc::overloaded)
+        co_return;
+    if (raft() == nullptr || raft()->term() != term || raft()->leader() != leader) co_return;
+
+    base::log::info(
+        "suspects that the leader has ended",
+        {{"group", node_.options.group}, {"term", number(term)}, {"reason", answer.error().message()}});
+    step(consensus::LeaderSuspected{leader});
 }
 
 } // namespace bookstore::replication

@@ -57,6 +57,7 @@ private:
     std::optional<std::string> cannot_take_entries() const;
     void commit_update_requested(const std::string& message);
     void connection_changed(const net::Endpoint& endpoint, bool connected);
+    boost::asio::awaitable<void> check_leader(consensus::NodeId leader, consensus::Term term);
 
     Node& node_;
     std::optional<consensus::Raft> raft_;

@@ -150,11 +150,15 @@ void ReadIndex::leadership_lost() {
     from_core_.fail(base::Errc::not_leader);
 }
 
-boost::asio::awaitable<base::result<std::string>> ReadIndex::serve(std::string, base::TimePoint deadline) {
-    if (const auto refusal = node_.refusal()) co_return *refusal;
+boost::asio::awaitable<base::result<std::uint64_t>> ReadIndex::confirm_leader(base::TimePoint deadline) {
     if (!node_.is_leader()) co_return base::Errc::not_leader;
     auto asked = from_core_.ask(deadline);
-    const auto index = co_await std::move(asked).wait();
+    co_return co_await std::move(asked).wait();
+}
+
+boost::asio::awaitable<base::result<std::string>> ReadIndex::serve(std::string, base::TimePoint deadline) {
+    if (const auto refusal = node_.refusal()) co_return *refusal;
+    const auto index = co_await confirm_leader(deadline);
     if (index.has_error()) co_return index.error();
     base::ByteWriter out;
     out.varint(*index);

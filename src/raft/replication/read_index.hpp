@@ -75,6 +75,7 @@ public:
     void listen();
 
     boost::asio::awaitable<base::result<std::uint64_t>> read_barrier(base::TimePoint deadline);
+    boost::asio::awaitable<base::result<std::uint64_t>> confirm_leader(base::TimePoint deadline);
     boost::asio::awaitable<base::result<std::uint64_t>> wait_applied(std::uint64_t index,
                                                                      base::TimePoint deadline);
 

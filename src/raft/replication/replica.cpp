@@ -139,6 +139,10 @@ boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::read_barrier(base:
     return hold(node_, node_->reads.read_barrier(deadline));
 }
 
+boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::confirm_leader(base::TimePoint deadline) {
+    return hold(node_, node_->reads.confirm_leader(deadline));
+}
+
 void RaftNode::skip_terms(std::uint64_t terms) {
     node_->driver.step(consensus::TermsSkipped{terms});
 }
@@ -361,6 +365,7 @@ void Node::start_raft() {
     core.tie_breaker = options.members[options.slot].tie_breaker || options.frontend_slot;
     core.feature_level = options.feature_level;
     core.feature_floor = options.feature_floor;
+    core.suspicion_level = 15;
     restored_.configuration = identity.configuration;
     feature_level_ = identity.configuration.feature_level;
     floor_warning_at_ = env.scheduler.now() + floor_patience;

@@ -122,7 +122,7 @@ private:
     GroupDisk disk_;
     catalog::InvalidationBarrier barrier_;
     CatalogReplica replica_;
-    catalog::JournalSource journal_{context_, replica_};
+    catalog::JournalSource journal_{context_, replica_, [this] { barrier_.announce_leader(); }};
     catalog::ReservationService reservations_{context_, replica_};
     RosterKeeper keeper_{context_, cluster::Role::catalog, replica_,
                          [this] { return state_.shop_id().value; }};
@@ -157,6 +157,9 @@ void CatalogNode::start() {
     // The tie-breaker answers these as well: while it leads, no other member can.
     serve(context_.transport, method::offer_shop_id, std::bind_front(&CatalogNode::offer_shop_id, this));
     serve(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
+    context_.transport.on_message(method::frontend_died, [this](const std::string& message) {
+        if (const auto run = decode<FrontendRun>(message)) barrier_.frontend_died(*run);
+    });
     serve(context_.transport, method::read_settings, std::bind_front(&CatalogNode::read_settings, this));
     serve(context_.transport, method::find_person, std::bind_front(&find_person, std::ref(replica_)));
     serve(context_.transport, method::read_pages,
@@ -211,6 +214,11 @@ awaitable<base::result<shop::ShopId>> CatalogNode::offer_shop_id(shop::ShopId of
 
 awaitable<base::result<LeaseAnswer>> CatalogNode::grant_lease(LeaseRequest request,
                                                               base::TimePoint deadline) {
+    if (!replica_.leading()) co_return Errc::not_leader;
+    const cluster::FrontendSession who{request.frontend, request.session};
+    const auto confirm = [this](base::TimePoint until) { return replica_.confirm_leader(until); };
+    CO_CHECK(co_await barrier_.admit(who, confirm));
+
     // A distant leader's own lease has gaps. A refusal would cost the frontend more time than the gap lasts.
     base::Scheduler& clock = context_.scheduler;
     while (replica_.leading() && replica_.lease_until() <= clock.now() && clock.now() < deadline &&

@@ -1,6 +1,7 @@
 #include "roles/catalog/invalidation_barrier.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -9,6 +10,7 @@
 #include <bookstore/platform/base/log.hpp>
 #include <bookstore/platform/base/mutant.hpp>
 #include <bookstore/platform/net/loop.hpp>
+#include <bookstore/platform/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
 
 namespace bookstore::roles::catalog {
@@ -17,6 +19,7 @@ namespace {
 using base::Errc;
 
 constexpr base::Duration retry_pause = base::milliseconds(10);
+constexpr base::Duration admission_time = base::seconds(2);
 constexpr base::Duration check_interval_min = base::milliseconds(1);
 constexpr std::size_t message_bytes_max = 1u << 20; ///< a batch with more tags needs several messages
 
@@ -31,7 +34,7 @@ InvalidationBarrier::InvalidationBarrier(const NodeContext& context, unsigned sl
       applied_(std::move(applied)),
       leases_(static_cast<unsigned>(context.config.of(cluster::Role::frontend).size()),
               context.config.timings.lease, context.config.timings.drift_margin,
-              context.config.timings.slow()),
+              context.config.timings.slow(), context.config.timings.election),
       probation_gauge_(context.metrics.gauge("bookstored_frontends_on_probation",
                                              "At the leader: frontends that get no lease, because they have "
                                              "delayed writes")),
@@ -48,10 +51,16 @@ void InvalidationBarrier::leading(std::uint64_t term, std::uint64_t last_index) 
     leases_.set_frontends(frontends_before(replication::Seat::Standing::retired));
     leases_.lead(term, context_.scheduler.now());
     // No write is possible until the frontends have registered or their old leases have expired.
+    announce_leader();
+}
+
+void InvalidationBarrier::announce_leader() const {
     const unsigned slot = replica_ != nullptr ? replica_->status().leader_slot.value_or(slot_) : slot_;
-    const std::string message = encode(NewLeader{term, slot});
-    for (const net::Endpoint& frontend : context_.directory->of(cluster::Role::frontend))
-        if (!cluster::is_retired(frontend)) context_.transport.notify(frontend, method::new_leader, message);
+    const std::string message = encode(NewLeader{leases_.term(), slot});
+    for (const cluster::Role role : {cluster::Role::frontend, cluster::Role::order})
+        for (const net::Endpoint& process : context_.directory->of(role))
+            if (!cluster::is_retired(process))
+                context_.transport.notify(process, method::new_leader, message);
 }
 
 std::set<unsigned> InvalidationBarrier::frontends_before(replication::Seat::Standing end,
@@ -90,13 +99,59 @@ void InvalidationBarrier::prepare(const std::vector<std::string_view>& commands,
     check();
 }
 
+/// Every later leader has the committed roster. The latest one may be committed at any moment.
+bool InvalidationBarrier::may_hold_lease(unsigned frontend) const {
+    return std::ranges::all_of(std::array{true, false}, [&](bool committed) {
+        return frontends_before(replication::Seat::Standing::expiring, committed).contains(frontend);
+    });
+}
+
+Call<void> InvalidationBarrier::admit(cluster::FrontendSession who, ConfirmLeader confirm) {
+    if (!leases_.leading()) co_return Errc::not_leader;
+    if (leases_.is_admitted(who)) co_return base::result<void>();
+    if (!may_hold_lease(who.frontend)) co_return Errc::invalid_argument;
+
+    // Both take a round trip, and may outlast the request: the frontend's next one then finds it admitted.
+    const std::uint64_t term = leases_.term();
+    const base::TimePoint deadline = context_.scheduler.now() + admission_time;
+    net::Promise<base::result<InvalidationAnswer>> reached;
+    auto ask = [this, who, deadline, reached]() -> boost::asio::awaitable<void> {
+        const auto answer = co_await call_session(who, deadline);
+        reached.set(answer);
+    };
+    net::spawn(context_.executor, "admission", std::move(ask));
+    if (!MUTANT("admits-unconfirmed")) {
+        const auto confirmed = co_await confirm(deadline);
+        if (!confirmed) co_return Errc::not_leader;
+    }
+    const auto answer = co_await std::move(reached).wait();
+
+    const bool is_twin = !answer && answer.error() == Errc::not_ready;
+    if (!answer && !(is_twin && MUTANT("admits-twin"))) {
+        if (const auto others = refusal_log_limit_.pass(context_.scheduler.now()))
+            base::log::warning("refusing a frontend: that run does not answer at the address of its id",
+                               {{"frontend", who.frontend},
+                                {"reason", is_twin ? "another run answers there" : answer.error().message()},
+                                {"others", *others}});
+        co_return is_twin ? Errc::unauthorized : Errc::unreachable;
+    }
+    leases_.admit(who, term);
+    co_return base::result<void>();
+}
+
+void InvalidationBarrier::frontend_died(const FrontendRun& run) {
+    const cluster::FrontendSession who{run.frontend, run.session};
+    if (leases_.is_admitted(who))
+        base::log::info("a frontend's process has ended, and with it its lease",
+                        {{"frontend", run.frontend}});
+    leases_.died(who);
+    check();
+}
+
 base::result<LeaseAnswer> InvalidationBarrier::grant(const LeaseRequest& request, std::uint64_t fence,
                                                      base::TimePoint authority) {
-    // Every later leader has the committed roster. The latest one may be committed at any moment.
-    for (const bool committed : {true, false})
-        if (!frontends_before(replication::Seat::Standing::expiring, committed).contains(request.frontend))
-            return Errc::invalid_argument;
-    if (!leases_.leading()) return Errc::not_leader;
+    if (!may_hold_lease(request.frontend)) return Errc::invalid_argument;
+    if (!leases_.is_admitted({request.frontend, request.session})) return Errc::not_leader;
     leases_.set_frontends(frontends_before(replication::Seat::Standing::retired));
     const auto grant = leases_.ask({request.frontend, request.session}, request.known_term, fence,
                                    context_.scheduler.now(), authority);
@@ -116,13 +171,16 @@ void InvalidationBarrier::probe(cluster::FrontendSession frontend) {
         net::spawn(context_.executor, "probation", [this, frontend] { return send_probe(frontend); });
 }
 
-/// The probe is an invalidation of nothing, so it takes the same way as a real one.
+/// The call is an invalidation of nothing, so it takes the same way as a real one.
+Call<InvalidationAnswer> InvalidationBarrier::call_session(cluster::FrontendSession who,
+                                                           base::TimePoint deadline) {
+    const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, who.frontend);
+    return call_process(context_.transport, endpoint, method::invalidate, {0, 0, who.session, {}}, deadline);
+}
+
 boost::asio::awaitable<void> InvalidationBarrier::send_probe(cluster::FrontendSession frontend) {
-    const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, frontend.frontend);
-    const Invalidation nothing{0, 0, frontend.session, {}};
     const base::TimePoint sent = context_.scheduler.now();
-    const auto answer = co_await call_process(context_.transport, endpoint, method::invalidate, nothing,
-                                              sent + context_.config.timings.lease / 2);
+    const auto answer = co_await call_session(frontend, sent + context_.config.timings.lease / 2);
     const base::TimePoint now = context_.scheduler.now();
     probed_.erase(frontend.frontend);
     leases_.probed(frontend, answer ? std::optional(now - sent) : std::nullopt, now);
@@ -232,6 +290,8 @@ boost::asio::awaitable<bool> InvalidationBarrier::send(cluster::FrontendSession 
         if (!is_pending(batch)) break;
         const auto decoded = method::invalidate.decode(std::move(answer));
         if (decoded && decoded->session == frontend.session) co_return true;
+        if (MUTANT("takes-refusal-for-death") && !decoded && decoded.error() == Errc::unreachable)
+            frontend_died({frontend.frontend, frontend.session});
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + retry_pause);
     }
     co_return false;

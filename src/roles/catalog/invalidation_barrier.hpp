@@ -13,6 +13,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/cluster/lease.hpp>
+#include <bookstore/platform/base/log.hpp>
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
@@ -38,8 +39,19 @@ public:
     void prepare(const std::vector<std::string_view>& commands, std::uint64_t index,
                  std::function<void()> ready) override;
 
+    /// Tells the frontends and the order servers that this replica leads.
+    void announce_leader() const;
+
+    /// Succeeds when a majority has confirmed, after the call, that this replica leads.
+    using ConfirmLeader = std::function<Call<std::uint64_t>(base::TimePoint deadline)>;
+    /// Comes before grant(). It takes a round trip once for each session and term: see LeaseTable::admit().
+    /// unauthorized: another session answers at that frontend's address; unreachable: none does.
+    Call<void> admit(cluster::FrontendSession who, ConfirmLeader confirm);
+    /// The report of a witness.
+    void frontend_died(const FrontendRun& run);
+
     /// Registers a frontend or renews its lease. `fence` is the leader's announced index, `authority` the
-    /// time until which it is certainly the only leader. invalid_argument: not a frontend of the roster;
+    /// end of its own lease. invalid_argument: not a frontend of the roster;
     /// not_leader: this replica cannot grant now; not_found: the frontend is on probation.
     base::result<LeaseAnswer> grant(const LeaseRequest& request, std::uint64_t fence,
                                     base::TimePoint authority);
@@ -56,6 +68,9 @@ private:
 
     /// The frontends whose standing is before `end`: in the latest roster, or in the committed one.
     std::set<unsigned> frontends_before(replication::Seat::Standing end, bool committed = false) const;
+    bool may_hold_lease(unsigned frontend) const;
+    /// not_ready: another session answers at the address of `who`.
+    Call<InvalidationAnswer> call_session(cluster::FrontendSession who, base::TimePoint deadline);
     std::vector<Tag> affected_tags(const std::vector<std::string_view>& commands, std::uint64_t index);
     Messages messages(const std::vector<Tag>& tags, std::uint64_t index) const;
     /// Releases the batch if all leases allow it. Otherwise notifies the frontends that are missing and
@@ -81,6 +96,7 @@ private:
     std::function<std::uint64_t()> applied_;
     std::uint64_t last_placing_ = 0; ///< the last index at which a book may get another topic
     cluster::LeaseTable leases_;
+    base::LogLimit refusal_log_limit_{base::seconds(60)};
     std::uint64_t batches_ = 0;
     std::optional<PendingBatch> pending_;
     std::unique_ptr<base::Timer> timer_;

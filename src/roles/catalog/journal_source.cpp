@@ -29,10 +29,12 @@ bool concerns_sales(std::string_view bytes, bool has_queues) {
 
 } // namespace
 
-JournalSource::JournalSource(const NodeContext& context, CatalogReplica& replica)
+JournalSource::JournalSource(const NodeContext& context, CatalogReplica& replica,
+                             std::function<void()> on_compared)
     : context_(context),
       scheduler_(context.scheduler),
       replica_(replica),
+      on_compared_(std::move(on_compared)),
       found_behind_(
           context.metrics.counter("bookstored_catalog_behind_total",
                                   "Times that this leader found its group behind the order group")) {}
@@ -50,7 +52,13 @@ bool JournalSource::admits(std::string_view command) {
     if (!state.journal().started || state.waits_for_order_number()) return true;
     if (std::exchange(waiting_term_, replica_.term()) != replica_.term())
         changes_wait_until_ = scheduler_.now() + 4 * context_.config.timings.election;
-    if (scheduler_.now() < changes_wait_until_) return false;
+    if (scheduler_.now() < changes_wait_until_) {
+        // The order group's leader fetches nothing, and so names no cursor, until its confirmation is
+        // answered.
+        const auto decoded = shop::decode_catalog_command(command);
+        const auto* confirmation = decoded ? std::get_if<shop::ConfirmJournal>(&*decoded) : nullptr;
+        return confirmation != nullptr && !is_behind(confirmation->cursor);
+    }
     return !concerns_sales(command, has_queues());
 }
 
@@ -103,7 +111,10 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal r
         co_await stop_selling(*request.after, deadline);
         co_return base::Errc::not_ready; // the follower asks again
     }
-    if (request.after && !is_behind(*request.after)) compared_term_ = replica_.term();
+    if (request.after && !is_behind(*request.after)) {
+        const bool is_first = std::exchange(compared_term_, replica_.term()) != replica_.term();
+        if (is_first && waiting_term_ == replica_.term()) on_compared_();
+    }
     if (request.after && replica_.state().journal().started) {
         co_await wait_for_entries(*request.after, deadline);
         auto answer = co_await read(request.after->number, deadline);

@@ -25,7 +25,8 @@ public:
     /// A catalog that has lost entries skips more terms than the lost ones can have had.
     static constexpr std::uint64_t terms_skipped = 1'000'000;
 
-    JournalSource(const NodeContext& context, CatalogReplica& replica);
+    /// `on_compared` runs when a new leader admits the commands that it has refused so far.
+    JournalSource(const NodeContext& context, CatalogReplica& replica, std::function<void()> on_compared);
 
     /// Whether the leader may decide `command` now. Until the order group has named a cursor that the catalog
     /// has, nothing is sold. Other changes wait only for the time of an election: they need no order server.
@@ -49,6 +50,7 @@ private:
     NodeContext context_;
     base::Scheduler& scheduler_;
     CatalogReplica& replica_;
+    std::function<void()> on_compared_;
     prometheus::Counter& found_behind_;
     std::uint64_t compared_term_ = 0; ///< in which the order group was not ahead
     std::uint64_t waiting_term_ = 0;  ///< of `changes_wait_until_`

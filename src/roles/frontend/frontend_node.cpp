@@ -26,6 +26,7 @@
 #include "roles/frontend/status/event_feed.hpp"
 #include "roles/frontend/status/watcher.hpp"
 #include "roles/group/group_member.hpp"
+#include "roles/group/witness.hpp"
 #include "roles/link/payments/stripe_detour.hpp"
 
 namespace bookstore::roles {
@@ -90,6 +91,7 @@ private:
     frontend::ReplicaSelector selector_;
     frontend::LeasedCache cache_;
     frontend::LeaseRenewer lease_;
+    WitnessRequest witnesses_{context_, {context_.config.id, cache_.lease_request().session}};
     frontend::SettingsCache settings_{context_, catalog_, cache_, lease_, monitor_};
     frontend::LeasedStaff staff_{context_, settings_, catalog_};
     frontend::ReadHandler reads_;
@@ -240,6 +242,7 @@ void FrontendNode::start() {
     context_.directory->on_change(follow_directory);
     stripe_.start();
     monitor_.start();
+    witnesses_.start();
     lease_.start();
     watcher_.start();
 }
@@ -278,7 +281,10 @@ std::string FrontendNode::why_no_lease() const {
     if (watcher_.is_retired() || (catalog != nullptr && catalog->roster.frontends[id].standing >=
                                                             replication::Seat::Standing::expiring))
         return "retired: this frontend gets no lease any more";
-    if (lease_.on_probation())
+    if (lease_.refusal() == base::Errc::unauthorized)
+        return "no lease: another process answers at the address of " + context_.config.name() +
+               "; give each frontend its own replica line and id";
+    if (lease_.refusal() == base::Errc::not_found)
         return "no lease: this frontend has delayed writes, and waits until the catalog's leader reaches it";
     return "no lease from the catalog's leader";
 }
@@ -307,10 +313,13 @@ void FrontendNode::on_new_leader(const std::string& message) {
         base::log::warning("ignoring an invalid message about a new catalog leader");
         return;
     }
-    if (leader->term <= cache_.term() && lease_.live()) return; // registered with it already
+    const bool is_registered = leader->term <= cache_.term() && lease_.live();
+    if (is_registered && leader->term < cache_.term()) return;
     // The slot may be new here; the leader's announcement follows.
     const net::Endpoint endpoint = context_.directory->address_of_slot(Role::catalog, leader->slot);
-    if (!cluster::is_retired(endpoint)) set_leader(endpoint);
+    if (cluster::is_retired(endpoint)) return;
+    catalog_.set_leader(endpoint);
+    if (!is_registered) lease_.renew_now();
 }
 
 void FrontendNode::set_leader(const net::Endpoint& endpoint) {

@@ -129,22 +129,34 @@ void LeaseRenewer::stop() {
 }
 
 void LeaseRenewer::renew_now() {
-    if (pending_ < pending_max) request_lease();
+    if (pending_ < pending_max) request_lease(true);
 }
 
-void LeaseRenewer::request_lease() {
+/// Not while a deposed leader may still grant: its fence would lack the writes of its successor.
+bool LeaseRenewer::may_forget_terms() {
+    const base::TimePoint now = scheduler_.now();
+    if (std::exchange(announced_term_, cache_.announced_term()) != cache_.announced_term())
+        announced_term_seen_ = now;
+    return now >= cache_.until() + std::max(timings_.lease, timings_.election) &&
+           now >= announced_term_seen_ + timings_.election;
+}
+
+void LeaseRenewer::request_lease(bool leader_is_new) {
     if (!running_) return;
     if (pending_ == 0) cache_.forget_announcements();
-    if (pending_ == 0 && scheduler_.now() >= cache_.until() + timings_.lease) cache_.forget_terms();
+    if (pending_ == 0 && may_forget_terms()) cache_.forget_terms();
     ++pending_;
-    net::spawn(executor_, "lease", [this] { return send_request(); });
+    net::spawn(executor_, "lease", [this, leader_is_new] { return send_request(leader_is_new); });
 }
 
-boost::asio::awaitable<void> LeaseRenewer::send_request() {
+boost::asio::awaitable<void> LeaseRenewer::send_request(bool leader_is_new) {
     // The lease counts from here, which is before the leader starts to count.
     const auto asked_at = scheduler_.now();
     const LeaseRequest request = cache_.lease_request();
-    const auto answer = co_await call_leader(catalog_, method::lease, request, asked_at + timings_.lease / 2);
+    // A leader needs a further round trip to admit this frontend.
+    const bool needs_admission = leader_is_new || request.known_term == 0;
+    const base::Duration time = timings_.lease * (needs_admission ? 3 : 2) / 4;
+    const auto answer = co_await call_leader(catalog_, method::lease, request, asked_at + time);
     --pending_;
     if (running_) on_answer(answer, asked_at);
 }
@@ -152,15 +164,15 @@ boost::asio::awaitable<void> LeaseRenewer::send_request() {
 void LeaseRenewer::on_answer(const base::result<LeaseAnswer>& grant, base::TimePoint asked_at) {
     check_loss();
     const auto now = scheduler_.now();
-    on_probation_ = !grant && grant.error() == base::Errc::not_found;
+    refusal_ = grant ? boost::system::error_code() : grant.error();
     if (!grant) {
-        if (on_probation_) {
+        if (refusal_ == base::Errc::not_found) {
             cache_.lost();
             check_loss();
         }
         base::log::debug("no lease from the catalog's leader; will ask again",
                          {{"reason", grant.error().message()}});
-        return schedule(now + retry_pause);
+        return schedule(now + (refusal_ == base::Errc::unauthorized ? timings_.lease_renewal : retry_pause));
     }
     const auto counted_from = MUTANT("counts-lease-from-answer") ? now : asked_at;
     if (cache_.granted(*grant, counted_from, now)) {

@@ -51,6 +51,8 @@ public:
         lease_.forget_terms();
         announced_term_ = announced_index_ = 0;
     }
+    /// The newest term in which a leader has announced a write.
+    std::uint64_t announced_term() const { return announced_term_; }
     /// The leader refuses this frontend.
     void lost() { lease_.lost(); }
     bool live(base::TimePoint now) const { return lease_.live(now); }
@@ -131,13 +133,14 @@ public:
     boost::asio::awaitable<bool> wait_until_live(base::TimePoint deadline);
     bool live() const { return cache_.live(scheduler_.now()); }
     bool running() const { return running_; }
-    /// By the leader's last answer.
-    bool on_probation() const { return on_probation_; }
+    /// Why the last request got no lease: see catalog::InvalidationBarrier.
+    boost::system::error_code refusal() const { return refusal_; }
 
 private:
-    void request_lease();
-    boost::asio::awaitable<void> send_request();
+    void request_lease(bool leader_is_new = false);
+    boost::asio::awaitable<void> send_request(bool leader_is_new);
     void on_answer(const base::result<LeaseAnswer>& grant, base::TimePoint asked_at);
+    bool may_forget_terms();
     void schedule(base::TimePoint when);
     void check_loss();
 
@@ -150,10 +153,12 @@ private:
     EventFeed& events_;
     std::unique_ptr<base::Timer> timer_;
     std::list<net::Promise<bool>> waiters_;
+    std::uint64_t announced_term_ = 0;
+    base::TimePoint announced_term_seen_{}; ///< not before that leader was elected
     unsigned pending_ = 0;
     bool was_live_ = false; ///< at the last check
     bool running_ = false;
-    bool on_probation_ = false;
+    boost::system::error_code refusal_;
 };
 
 } // namespace bookstore::roles::frontend

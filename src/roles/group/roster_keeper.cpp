@@ -163,7 +163,9 @@ RosterFacts RosterKeeper::facts(std::vector<MemberStatus> members) const {
     const auto now = context_.scheduler.now();
     const cluster::Timings& timings = context_.config.timings;
     RosterFacts known{group_, replica_.roster(), std::move(members)};
-    known.leases_expired = now >= leadership_.roster_since + timings.lease + timings.drift_margin;
+    // A deposed leader may renew leases for an election time-out.
+    known.leases_expired =
+        now >= leadership_.roster_since + timings.election + timings.lease + timings.drift_margin;
     known.files[context_.config.name()] = lines_for(context_.directory->file(), group_);
     const Role other = group_ == Role::catalog ? Role::order : Role::catalog;
     if (context_.directory->announced(other) == nullptr)

@@ -151,6 +151,12 @@ void OrderNode::start() {
         serve(context_.transport, method::read_journal,
               std::bind_front(&order::JournalReader::read, &journal_));
     }
+    if (serving_) // the tie-breaker's frontend takes this message
+        context_.transport.on_message(method::new_leader, [this](const std::string& message) {
+            if (const auto leader = decode<NewLeader>(message))
+                catalog_.set_leader(
+                    context_.directory->address_of_slot(cluster::Role::catalog, leader->slot));
+        });
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     context_.directory->on_change([this] {
         follow_directory(catalog_, cluster::Role::catalog);

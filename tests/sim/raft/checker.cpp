@@ -74,6 +74,10 @@ void Checker::check_new_leader(const Node& node) {
     const auto [known, fresh] = leaders_.try_emplace(node.core().term(), node.id());
     if (!fresh && known->second != node.id())
         fail("election safety", node, ": node ", number(known->second), " led this term already");
+    for (const auto* other : nodes_)
+        if (other->leads() && other->core().term() < node.core().term())
+            lease_limits_.try_emplace(other->core().term(),
+                                      other->local_now() + other->options().election_timeout);
     for (auto index = newest_applied(); index >= node.core().first_index(); index = index - 1)
         if (committed_in(index) < node.core().term() && node.core().term_at(index) != applied_term(index))
             fail("leader completeness", node, " leads without index ", number(index), " of term ",
@@ -111,9 +115,13 @@ void Checker::check_copies(const Node& node) const {
         fail("committed with too few copies", node, ", index ", number(commit));
 }
 
-/// Two nodes never have a valid lease at the same time.
+/// A lease ends within T of a later election. Without suspicions, two nodes never have a lease at the same
+/// time.
 void Checker::check_leases(const Node& node) const {
-    if (node.core().lease_until() <= node.local_now()) return;
+    const auto limit = lease_limits_.find(node.core().term());
+    if (limit != lease_limits_.end() && node.core().lease_until() > limit->second)
+        fail("a deposed leader has prolonged its lease", node);
+    if (has_suspicions || node.core().lease_until() <= node.local_now()) return;
     for (const auto* other : nodes_)
         if (other != &node && other->leads() && other->core().lease_until() > other->local_now())
             fail("two leases", node, " and node ", number(other->id()), ", term ",

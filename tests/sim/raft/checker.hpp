@@ -17,6 +17,8 @@ class Checker {
 public:
     /// The nodes outlive the checker.
     void watch(const Node& node) { nodes_.push_back(&node); }
+    /// Voters may then elect a leader during the lease of another.
+    bool has_suspicions = false;
 
     /// Before the effects of the step are carried out.
     void stepped(const Node& node, const consensus::Effects& effects);
@@ -58,6 +60,8 @@ private:
     std::map<std::pair<consensus::LogIndex, consensus::Term>, Written> written_;
     std::map<consensus::Term, consensus::NodeId> leaders_;
     std::map<std::pair<consensus::NodeId, consensus::Term>, consensus::NodeId> votes_;
+    /// By the clock of each term's leader: T after the first election in a later term.
+    std::map<consensus::Term, base::TimePoint> lease_limits_;
     std::map<consensus::NodeId, consensus::LogIndex> commits_;
     std::set<consensus::NodeId> leaders_before_; ///< nodes that led after their last step
     // From index 1 on:

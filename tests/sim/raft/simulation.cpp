@@ -42,6 +42,7 @@ Simulation::Simulation(const Setup& setup)
     for (int i = 1; i <= conditions_.voters; ++i)
         configuration.voters.push_back(NodeId{static_cast<std::uint64_t>(i)});
     checker_.set_initial_configuration(configuration);
+    checker_.has_suspicions = setup.seed % 3 == 2;
     for (int i = 1; i <= conditions_.voters; ++i)
         add_node(configuration);
     for (int i = 1; i <= conditions_.spare_nodes; ++i)
@@ -251,6 +252,7 @@ void Simulation::crash(Node& node) {
     node.crash();
     for (const auto& other : nodes_)
         if (other->up() && one_in(random_, 2)) other->handle(PeerLost{node.id()});
+    suspect(node);
     schedule_.after(random_duration(random_, conditions_.downtime), [this, &node] {
         if (!node.up() && !node.disk_lost() && !faults_over_) node.restart();
     });
@@ -289,6 +291,14 @@ void Simulation::stall_disk() {
 
 void Simulation::lose_connection() {
     any().handle(PeerLost{any().id()});
+    if (checker_.has_suspicions) suspect(any());
+}
+
+/// Most nodes suspect `leader`, rightly or not.
+void Simulation::suspect(const Node& leader) {
+    if (!checker_.has_suspicions) return;
+    for (const auto& other : nodes_)
+        if (other->up() && !one_in(random_, 4)) other->handle(LeaderSuspected{leader.id()});
 }
 
 // ---- Operations ----

@@ -58,6 +58,7 @@ private:
     void pause();
     void stall_disk();
     void lose_connection();
+    void suspect(const Node& leader);
 
     // Operations.
     void transfer();

@@ -59,6 +59,8 @@ void Simulation::inject(Fault fault) {
         return jump_clocks();
     case Fault::disk_loss:
         return lose_disk(random_host());
+    case Fault::false_death:
+        return feign_death();
     case Fault::stripe_down:
         trace("Stripe is down");
         return stripe_->go_down(sim::random_duration(random_, {milliseconds(300), milliseconds(3'000)}));

@@ -142,6 +142,30 @@ base::Duration HostDisk::job_duration() {
 
 // ---- Process ----
 
+void SimRuns::offer(std::uint64_t session) {
+    if (!context_.scenario.has_witnesses) return;
+    offered_ = session;
+    context_.witnesses[session];
+}
+
+bool SimRuns::watch(std::uint64_t session, std::function<void()> on_end) {
+    const auto run = context_.witnesses.find(session);
+    if (run == context_.witnesses.end() || (session + self_->host) % 2 == 0) return false; // on another host
+    run->second.emplace_back([witness = std::weak_ptr(self_), on_end = std::move(on_end)] {
+        if (const auto alive = witness.lock()) alive->loop->deliver(on_end);
+    });
+    return true;
+}
+
+void SimRuns::end(bool power_cut) {
+    if (!offered_) return;
+    const auto run = context_.witnesses.extract(*offered_);
+    if (power_cut) return;
+    for (const auto& report : run.mapped())
+        context_.schedule.after(sim::random_duration(context_.random, context_.scenario.message_delay),
+                                report);
+}
+
 Process::Process(SimulationContext& context, const cluster::Config& config, const HostClock& clock,
                  HostDisk& disk, HostId host)
     : loop(context.schedule, clock),
@@ -174,7 +198,10 @@ roles::NodeContext Process::make_context(const HostDisk& disk) {
     };
     self_->loop = &loop;
     self_->transport = &transport_;
-    return {config_, loop.executor(), loop, random_, metrics_, transport_, end, &outside_, directory_};
+    roles::NodeContext made{config_, loop.executor(), loop,      random_, metrics_, transport_,
+                            end,     &outside_,       directory_};
+    made.local_runs = &runs_;
+    return made;
 }
 
 roles::Disks Process::make_disks(HostDisk& disk) {
@@ -296,6 +323,7 @@ void Host::crash(bool power_cut) {
     ++life_;
     steps_ += process_->loop.steps();
     disk.interrupt();
+    process_->runs().end(power_cut);
     if (power_cut) context_.network.set_power(id_, false);
     context_.network.set_process(id_, nullptr);
     process_.reset();

@@ -87,6 +87,9 @@ private:
     bool failing_ = false;
 };
 
+/// The witnesses of each run of a frontend, by its session.
+using Witnesses = std::map<std::uint64_t, std::vector<std::function<void()>>>;
+
 /// Shared by all hosts; outlives them.
 struct SimulationContext {
     sim::Schedule& schedule;
@@ -101,6 +104,24 @@ struct SimulationContext {
     /// The process of that host has given up its log, and exits.
     std::function<void(HostId)> on_rejoin;
     SimStripe* stripe = nullptr; ///< null in a shop without payments
+    Witnesses witnesses = {};
+};
+
+/// The kernel's reports. In a Scenario without `has_witnesses`, no process finds another.
+class SimRuns final : public roles::LocalRuns {
+public:
+    SimRuns(SimulationContext& context, std::shared_ptr<NetworkPeer> self)
+        : context_(context), self_(std::move(self)) {}
+
+    void offer(std::uint64_t session) override;
+    bool watch(std::uint64_t session, std::function<void()> on_end) override;
+    /// This process ends. A power cut takes its witnesses with it.
+    void end(bool power_cut);
+
+private:
+    SimulationContext& context_;
+    std::shared_ptr<NetworkPeer> self_;
+    std::optional<std::uint64_t> offered_;
 };
 
 /// All of bookstored except its sockets and signal handlers.
@@ -122,6 +143,7 @@ public:
     roles::Directory& directory() { return *directory_; }
     std::string describe_readiness() const;
     std::vector<http::Route> routes();
+    SimRuns& runs() { return runs_; }
 
     Loop loop;
 
@@ -140,6 +162,7 @@ private:
     std::shared_ptr<NetworkPeer> self_ = std::make_shared<NetworkPeer>();
     SimTransport transport_;
     SimOutside outside_;
+    SimRuns runs_{context_, self_};
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last one belongs to the process's role
     http::Router router_;
     bool stopping_ = false;

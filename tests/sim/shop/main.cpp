@@ -26,16 +26,17 @@ struct Arguments {
     bool resizing = false;
     bool wrong_clock = false;
     bool preorders = false;
+    bool suspicions = false;
     bool counter = false;             ///< skips the seeds of other shops
     std::string_view lasting_fault{}; ///< one of shopsim::lasting_faults, or "any"
     std::string_view mutant{};
 };
 
-constexpr auto usage =
-    "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
-    "[--payments | --preorders | --counter] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
-    " [--mutant NAME | --list-mutants]"
-    "\n";
+constexpr auto usage = "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
+                       "[--payments | --preorders | --counter | --suspicions] [--resizing | --wrong-clock | "
+                       "--lasting-fault NAME|any] [--trace]"
+                       " [--mutant NAME | --list-mutants]"
+                       "\n";
 
 std::optional<Arguments> parse(int argc, char** argv) {
     Arguments arguments;
@@ -51,8 +52,8 @@ std::optional<Arguments> parse(int argc, char** argv) {
             (option == "--preorders" ? arguments.preorders : arguments.wrong_clock) = true;
             continue;
         }
-        if (option == "--counter") {
-            arguments.counter = true;
+        if (option == "--counter" || option == "--suspicions") {
+            (option == "--counter" ? arguments.counter : arguments.suspicions) = true;
             continue;
         }
         if (option == "--list-mutants") sim::list_mutants("shop");
@@ -103,7 +104,8 @@ int run(const Arguments& arguments) {
                                .resizing = arguments.resizing,
                                .wrong_clock = arguments.wrong_clock,
                                .lasting_fault = lasting_fault_of(arguments.lasting_fault, seed),
-                               .preorders = arguments.preorders};
+                               .preorders = arguments.preorders,
+                               .suspicions = arguments.suspicions};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
             const auto stats = shopsim::Simulation(setup).run();
@@ -116,6 +118,7 @@ int run(const Arguments& arguments) {
                       << (arguments.payments ? " --payments" : "")
                       << (arguments.preorders ? " --preorders" : "")
                       << (arguments.wrong_clock ? " --wrong-clock" : "")
+                      << (arguments.suspicions ? " --suspicions" : "")
                       << (arguments.lasting_fault.empty() ? "" : " --lasting-fault ")
                       << arguments.lasting_fault << (arguments.resizing ? " --resizing" : "") << " --trace"
                       << std::endl;

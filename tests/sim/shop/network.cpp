@@ -176,6 +176,15 @@ void Network::reset_streams_of(HostId host) {
     }
 }
 
+void Network::refuse_between(HostId one, HostId other) {
+    close_port(one, other, true);
+    close_port(other, one, true);
+    for (const auto& weak : std::vector(streams_))
+        if (const auto stream = weak.lock();
+            stream && std::minmax(stream->hosts_[0], stream->hosts_[1]) == std::minmax(one, other))
+            stream->close_end(0, true);
+}
+
 base::Duration Network::draw_lag(HostId from, HostId to) {
     constexpr base::Duration first_timeout = base::milliseconds(200); // that of Linux
     base::Duration sum{};
@@ -316,6 +325,7 @@ void SimTransport::connect(Link& link) {
 
 void SimTransport::on_connected(Link& link) {
     link.state = State::up;
+    link.opened_at = self_->loop->now();
     link.timer.reset();
     link.connect_timeouts = 0;
     link.retry_delay = reconnect_min;
@@ -334,8 +344,12 @@ void SimTransport::on_broken(Link& link) {
     link.connect_timeouts = 0;
     link.pending.fail_all(was_up ? 1 : 0);
     link.retry_delay = std::clamp(link.retry_delay, reconnect_min, reconnect_max);
-    link.timer = self_->loop->after(link.retry_delay, [this, &link] { connect(link); });
-    link.retry_delay *= 2;
+    if (was_up && self_->loop->now() - link.opened_at >= reconnect_min) {
+        connect(link);
+    } else {
+        link.timer = self_->loop->after(link.retry_delay, [this, &link] { connect(link); });
+        link.retry_delay *= 2;
+    }
     if (was_up) report_state(link, false);
 }
 

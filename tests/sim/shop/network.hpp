@@ -131,6 +131,8 @@ public:
     void shrink_mtu(HostId from, HostId to) { small_mtus_.insert({from, to}); }
     /// A firewall refuses or drops everything on the streams that `from` opens to `to`.
     void close_port(HostId from, HostId to, bool refuses) { closed_ports_[{from, to}] = refuses; }
+    /// Resets all streams between the two, and refuses new ones: each looks dead to the other.
+    void refuse_between(HostId one, HostId other);
     /// The hosts of one `machine` share 10 Mbit/s for all that they send to other machines.
     void narrow(HostId host, unsigned machine) { machines_[host] = machine; }
     void mend_all() {
@@ -204,6 +206,7 @@ private:
         rpc::PendingCalls pending;
         std::unique_ptr<base::Timer> timer; ///< connection time-out, or next attempt
         base::Duration retry_delay{};
+        base::TimePoint opened_at{};
         int connect_timeouts = 0; ///< in a row
     };
 

@@ -278,6 +278,24 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     return s;
 }
 
+Scenario Scenario::with_suspicions(base::Random& random) {
+    Scenario s;
+    s.catalogs = pick(random, {2u, 3u, 3u, 3u, 5u});
+    s.orders = pick(random, {2u, 3u});
+    s.frontends = pick(random, {2u, 2u, 3u});
+    s.end_faults();
+    s.config.timings.lease = pick(random, {milliseconds(200), milliseconds(400)});
+    s.config.timings.lease_renewal = s.config.timings.lease / 8;
+    s.config.http.request_time = milliseconds(1'500);
+    s.dead_time = base::seconds(3);
+    s.down_time = {milliseconds(1), milliseconds(30)};
+    s.think_time = {milliseconds(0), milliseconds(10)};
+    s.client_timeout = milliseconds(100);
+    s.every(Fault::false_death) = milliseconds(200);
+    s.every(Fault::kill) = one_in(random, 2) ? milliseconds(1'000) : milliseconds(0);
+    return s;
+}
+
 void Scenario::end_faults() {
     message_delay = disk_delay = {microseconds(200), milliseconds(2)};
     loss = 0;

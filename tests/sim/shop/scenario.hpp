@@ -32,8 +32,9 @@ enum class Fault : std::size_t {
     clock_jump,
     disk_loss, ///< at most one in each group, and only in groups of several replicas
     stripe_down,
+    false_death, ///< living processes refuse connections; see suspicions.cpp
 };
-inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::stripe_down) + 1;
+inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::false_death) + 1;
 
 /// The one fault of a shop, which stays. In a shop of five hosts, two have it.
 enum class LastingFault : std::uint8_t {
@@ -105,6 +106,7 @@ struct Scenario {
     sim::DurationRange down_time{};  ///< from a crash to the restart
     sim::DurationRange pause_time{};
     sim::DurationRange stall_time{}; ///< of a disk
+    bool has_witnesses = false;      ///< other processes notice at once that a frontend was killed
 
     /// Average time between two faults of a kind; zero: never.
     sim::Interval& every(Fault fault) { return every_[static_cast<std::size_t>(fault)]; }
@@ -132,6 +134,8 @@ struct Scenario {
     static Scenario draw(base::Random& random, bool with_payments, bool with_resizing);
     /// A shop with a checkout and the default timings, and no other fault.
     static Scenario with(LastingFault fault, base::Random& random);
+    /// A quick shop with the default timings, whose processes are often taken for dead.
+    static Scenario with_suspicions(base::Random& random);
     unsigned machine_of(cluster::Role role, unsigned id) const {
         return (id + (role == cluster::Role::frontend ? first_frontend_at : 0)) % machines;
     }

@@ -177,6 +177,17 @@ TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
     CHECK(total.changed_among_faults > 0);
 }
 
+TEST_CASE("a wrong suspicion harms nobody", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    Stats total;
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --suspicions --trace");
+        REQUIRE_NOTHROW(total += Simulation({.seed = seed, .suspicions = true}).run());
+    }
+    CHECK(total.purchases > 100);
+    CHECK(total.compared_reads > 100);
+}
+
 TEST_CASE("a fault that lasts harms no other host", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     Stats total;

@@ -31,7 +31,7 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
 
 bool has_counter(const Options& options) {
     return is_counter_seed(options.seed) && !options.payments && !options.preorders && !options.resizing &&
-           !options.wrong_clock && !options.lasting_fault;
+           !options.wrong_clock && !options.lasting_fault && !options.suspicions;
 }
 
 /// Clerks repeat a request until it is answered, so their shop keeps its keys and has no quotas.
@@ -43,8 +43,14 @@ Scenario counter_scenario(base::Random& random) {
     return s;
 }
 
+bool has_suspicions(const Options& options) {
+    return options.suspicions || (options.seed % 20 == 17 && !options.payments && !options.preorders &&
+                                  !options.resizing && !options.wrong_clock && !options.lasting_fault);
+}
+
 Scenario scenario_for(const Options& options, base::Random& random) {
     if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
+    if (has_suspicions(options)) return Scenario::with_suspicions(random);
     if (has_counter(options)) return counter_scenario(random);
     return Scenario::draw(
         random, options.preorders || options.payments || options.wrong_clock || options.seed % 5 == 0,
@@ -120,7 +126,8 @@ Simulation::Simulation(const Options& options)
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     if (scenario_.resizing) options_.fault_time *= 2;
     scenario_.all_routes = scenario_.payments || options.seed % 5 == 3;
-    const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault;
+    scenario_.has_witnesses = !scenario_.lasting_fault && options.seed % 3 != 0;
+    const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault && !options.suspicions;
     if (options.wrong_clock || (options.seed % 20 == 10 && may_have_wrong_clock)) plan_wrong_clock();
     if (scenario_.payments) add_stripe();
     if (has_counter(options)) seen_.till.emplace();
@@ -286,6 +293,7 @@ void Simulation::run_with_faults(Stats& stats) {
     watch_for_journal();
     if (scenario_.lasting_fault) return run_with_lasting_fault(*scenario_.lasting_fault, stats);
     schedule_faults();
+    if (has_suspicions(options_) && one_in(3)) start_twin();
     schedule_upgrades();
     schedule_edit();
     for (const Role role : scenario_.recovered)
@@ -338,6 +346,7 @@ void Simulation::end_faults() {
     network_.mend_all();
     if (stripe_) stripe_->cut_off.clear();
     remove_foreign_disks();
+    if (twin_) twin_->crash(false);
     for (const auto& host : hosts_) {
         host->clock.set_right();
         if (host->running() && (host->disk.failing() || host->process()->stopping())) host->crash(false);

@@ -30,7 +30,8 @@ struct Options {
     /// It has one fault that stays instead of many that pass. A longer `fault_time` than the default is the
     /// time of the second of two troubles.
     std::optional<LastingFault> lasting_fault{};
-    bool preorders = false; ///< its clients order books that have not arrived
+    bool preorders = false;  ///< its clients order books that have not arrived
+    bool suspicions = false; ///< living processes refuse connections; otherwise every 20th seed
     /// Called for every fault, request and response, with the virtual time; may be empty.
     std::function<void(const std::string& line)> trace{};
 };
@@ -126,6 +127,13 @@ private:
     void later(base::Duration delay, std::function<void()> action);
     /// Like later(), unless the process of `host` has ended by then.
     void later_in_same_process(Host& host, base::Duration delay, std::function<void()> action);
+
+    // Living processes that look dead, and a second frontend with the same id: suspicions.cpp.
+    void feign_death();
+    /// Hosts in `part` and all others refuse each other's connections.
+    void refuse_around(const std::set<HostId>& part);
+    void start_twin();
+    void watch_twin();
 
     // Shops with one fault that stays: lasting_fault.cpp.
     void run_with_lasting_fault(LastingFault fault, Stats& stats);
@@ -255,6 +263,8 @@ private:
     base::WallTime opened_at_ = clients_clock_.wall(schedule_.now());
     std::unique_ptr<SimStripe> stripe_; ///< null without payments
     std::vector<std::unique_ptr<Host>> hosts_;
+    std::unique_ptr<Host> twin_; ///< has the id of a frontend, but not its address
+    bool feigns_death_ = false;
     std::vector<Host*> former_hosts_;      ///< not upgraded yet; the last one is next
     std::vector<cluster::Replicas> files_; ///< the first one, then one for each edit
     std::size_t edits_ = 0;                ///< so far

@@ -94,6 +94,9 @@ class Host:
             return action()
         return _in_thread(there)
 
+    def firewall(self, rules):
+        self.inside(lambda: subprocess.run(['nft', '-f', '-'], input=rules, text=True, check=True))
+
 
 class Network:
     """The bridge, in the namespace of the calling thread, which is itself a host of it and is never cut off."""
@@ -134,6 +137,19 @@ class Network:
                 self.cuts[source, target] -= 1
                 if self.cuts[source, target] == 0:
                     source.inside(lambda: ip(f'neighbour del {target.address} dev eth0'))
+
+    def refuse(self, one, others):
+        """Until accept_all(), `one` and each of `others` reset their connections and refuse new ones, as if the other had ended."""
+        for host, peers in [(one, others)] + [(other, [one]) for other in others]:
+            addresses = ', '.join(peer.address for peer in peers)
+            host.firewall('table ip refusals { chain input { type filter hook input priority 0; '
+                          f'ip saddr {{ {addresses} }} tcp flags & rst == 0 reject with tcp reset; }}; }}')
+        for other in others:    # idle connections, too
+            other.inside(lambda: subprocess.run(['ss', '--kill', '--tcp', 'dst', one.address], capture_output=True, check=True))
+
+    def accept_all(self):
+        for host in self.hosts:
+            host.firewall('flush ruleset')
 
     def close(self):
         for host in self.hosts:

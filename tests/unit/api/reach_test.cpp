@@ -13,8 +13,16 @@ TEST_CASE("a distant frontend finds the leader, reads and sells", "[api][reach]"
     Shop shop({.catalogs = 3, .settings = pay_later});
     shop.run_until([&] {
         const std::string present = shop.leader("catalog");
-        if (present != leader) shop.restart(present);
-        return present == leader;
+        if (present == leader) return true;
+        // Voters stand in the order of their slots, unless their log is short.
+        const std::string other = present == "catalog-1" ? "catalog-0" : "catalog-1";
+        shop.kill(other);
+        shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 3, "delta": 1}]})").expect(200);
+        shop.kill(present);
+        shop.start(other);
+        shop.leader("catalog");
+        shop.restart(present);
+        return false;
     });
     shop.set_round_trip("frontend-0", base::milliseconds(round_trip_ms));
     shop.restart("frontend-0");

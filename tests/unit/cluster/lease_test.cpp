@@ -279,6 +279,51 @@ TEST_CASE_METHOD(Fixture, "a frontend whose clock was stopped learns from the ep
     CHECK(lease.granted(*table.ask(f0, 5, 1, at(2'750), for_ever), at(750), at(751)));
 }
 
+TEST_CASE("a new leader also outwaits the renewals of a deposed one", "[cluster][lease]") {
+    LeaseTable table(2, milliseconds(1'000), milliseconds(30), base::Duration::max(), milliseconds(300));
+    table.lead(5, at(0));
+    CHECK(table.latest_wait(at(0)) == at(1'330));
+
+    // These grants may be lost.
+    table.ask(f0, 4, 1, at(10), for_ever);
+    table.ask(f1, 4, 1, at(10), for_ever);
+    table.begin(2, at(20));
+    CHECK(table.latest_wait(at(20)) == at(1'330));
+}
+
+TEST_CASE_METHOD(Fixture, "one session holds a frontend's id, for one term", "[cluster][lease]") {
+    table.admit(f0, 4);
+    CHECK_FALSE(table.is_admitted(f0));
+    table.admit(f0, 5);
+    CHECK(table.is_admitted(f0));
+    table.admit(f0_again, 5);
+    CHECK_FALSE(table.is_admitted(f0));
+    table.lead(6, at(10));
+    CHECK_FALSE(table.is_admitted(f0_again));
+}
+
+TEST_CASE_METHOD(Fixture, "a death ends the lease of that session alone, for good and without probation",
+                 "[cluster][lease]") {
+    outwait_predecessors();
+    table.admit(f0, 5);
+    table.ask(f0, 0, 1, at(1'100), for_ever);
+    table.begin(2, at(1'200));
+    table.died(f0_again);
+    CHECK_FALSE(table.may_propose(at(1'200)));
+    table.died(f0);
+    CHECK(table.may_propose(at(1'200)));
+    table.end();
+    CHECK_FALSE(table.on_probation(0));
+    table.admit(f0, 5); // it had answered before it died
+    CHECK_FALSE(table.is_admitted(f0));
+}
+
+TEST_CASE_METHOD(Fixture, "a death is no registration", "[cluster][lease]") {
+    table.ask(f1, 4, 1, at(10), for_ever);
+    table.died(f0);
+    CHECK_FALSE(table.may_propose(at(20)));
+}
+
 TEST_CASE("a frontend that has forgotten its terms takes the grant of an earlier one", "[cluster][lease]") {
     ClientLease lease;
     lease.granted(grant_of(6), at(0), at(10));

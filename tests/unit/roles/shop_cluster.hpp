@@ -195,6 +195,10 @@ private:
               [&started](NoRequest, base::TimePoint) -> Call<std::uint64_t> {
                   co_return std::min(started.config.feature_level_max, shop::feature_level);
               });
+        serve(*started.transport, method::invalidate,
+              [](Invalidation told, base::TimePoint) -> Call<InvalidationAnswer> {
+                  co_return InvalidationAnswer{told.session};
+              });
         for (const auto& node : started.nodes)
             node->start();
     }

@@ -27,6 +27,7 @@ struct Limits {
     /// For the first attempt. It doubles after each one that expires, up to eight times this value.
     base::Duration connect_time = base::milliseconds(500);
     /// The pause between attempts to connect; it doubles up to the maximum. An incoming stream ends it early.
+    /// There is no pause after a stream that has lasted for the minimum.
     base::Duration reconnect_min = base::milliseconds(20);
     base::Duration reconnect_max = base::milliseconds(500);
     base::Duration dead_time =

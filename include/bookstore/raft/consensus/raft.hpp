@@ -51,7 +51,7 @@ struct ChangeRequested {
 };
 
 /// A linearizable read; ReadResult tells from which applied index on it may be answered. A majority confirms
-/// it even during the leader's lease, which outlasts the leadership on a machine whose clocks were stopped.
+/// it even during the leader's lease, which may outlast the leadership.
 struct ReadRequested {
     std::uint64_t id = 0; ///< chosen by the caller, unique among the pending ones
 };
@@ -81,6 +81,12 @@ struct PeerLost {
     NodeId peer = no_node;
 };
 
+/// The leader's process seems to have ended. This voter stops refusing votes, and starts an election within
+/// milliseconds. The leader's next message ends the suspicion, which may be wrong at any time.
+struct LeaderSuspected {
+    NodeId leader = no_node;
+};
+
 /// The caller installed a snapshot from a leader of `term`: state and log base are durable, the old log is
 /// erased. Before that it stops passing events other than Persisted, waits until every write is reported, and
 /// asks Raft::wants_snapshot(). This event comes next: an entry acknowledged in between would be lost.
@@ -105,7 +111,7 @@ struct CompactionRequested {
 };
 
 using Event = std::variant<Tick, Received, Proposed, Persisted, ChangeRequested, ReadRequested,
-                           CommitUpdateRequested, TransferRequested, TermsSkipped, PeerLost,
+                           CommitUpdateRequested, TransferRequested, TermsSkipped, PeerLost, LeaderSuspected,
                            SnapshotInstalled, SnapshotSent, CompactionRequested>;
 /// @}
 
@@ -166,8 +172,9 @@ struct Effects {
 struct Options {
     NodeId self = no_node;
     /// T. A follower starts an election after a random time in [T, 2T] without a leader. It refuses votes for
-    /// T after it heard from a leader (4.2.3), and for T after a restart. A leader steps down when no
-    /// majority answers for 2T (6.2), and transfers leadership when its own disk is stuck for 4T.
+    /// T after it heard from a leader (4.2.3), unless it suspects that leader, and for T after a restart. A
+    /// leader steps down when no majority answers for 2T (6.2), and transfers leadership when its own disk is
+    /// stuck for 4T.
     base::Duration election_timeout = base::milliseconds(300);
     base::Duration heartbeat_interval = base::milliseconds(50);
     /// Largest drift between two clocks within T: a leader's lease ends this much before T.
@@ -180,6 +187,8 @@ struct Options {
     std::uint64_t feature_level = 1;
     /// A majority suffices to raise the group to this level. Higher ones need every member.
     std::uint64_t feature_floor = 1;
+    /// LeaderSuspected counts from this feature level on. Older leaders rely on the refusal of votes.
+    std::uint64_t suspicion_level = 1;
 };
 
 /// The contents of the disk when the process started.
@@ -236,8 +245,9 @@ public:
     /// Why this node cannot make `change` now; empty when it can.
     std::optional<ChangeError> check_change(const Change& change) const;
 
-    /// No other node can lead before this time: T after the sending of the requests that a majority answered,
-    /// less the drift margin (6.4.1). TimePoint{} without a lease, e.g. during a transfer of leadership.
+    /// T after the sending of the requests that a majority answered, less the drift margin (6.4.1). After a
+    /// suspicion another node may lead sooner; this lease then ends within T of that node's election.
+    /// TimePoint{} without a lease, e.g. during a transfer of leadership.
     base::TimePoint lease_until() const;
 
     struct Peer {

@@ -248,6 +248,10 @@ public:
     /// the call. Returns the version reached.
     boost::asio::awaitable<base::result<std::uint64_t>> read_barrier(base::TimePoint deadline);
 
+    /// Completes when a majority has confirmed, after the call, that this replica leads. Returns the commit
+    /// index, which need not be applied yet.
+    boost::asio::awaitable<base::result<std::uint64_t>> confirm_leader(base::TimePoint deadline);
+
     /// Completes when `version` is applied here; timed_out otherwise.
     boost::asio::awaitable<base::result<std::uint64_t>> wait_applied(std::uint64_t version,
                                                                      base::TimePoint deadline);

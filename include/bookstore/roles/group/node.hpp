@@ -38,6 +38,17 @@ struct Status;
 
 namespace bookstore::roles {
 
+/// The runs of frontends on this host, as the kernel knows them. Thread: the loop.
+class LocalRuns {
+public:
+    virtual ~LocalRuns() = default;
+    /// Lets the other processes of this host find this one by `session`.
+    virtual void offer(std::uint64_t session) = 0;
+    /// Calls `on_end` when the process that has offered `session` has certainly ended. False if this host has
+    /// no such process, or the kernel cannot tell.
+    virtual bool watch(std::uint64_t session, std::function<void()> on_end) = 0;
+};
+
 /// The environment of a node: real in production, virtual in the simulator. All of it outlives every node.
 struct NodeContext {
     const cluster::Config& config;
@@ -55,10 +66,12 @@ struct NodeContext {
     /// Says how far `scheduler.wall_now()` can be trusted: server::make_nodes() makes it the nodes'
     /// scheduler.
     std::shared_ptr<TrustedTime> time = std::make_shared<TrustedTime>(scheduler);
+    LocalRuns* local_runs = nullptr; ///< null: this process is no witness, and has none
 
     /// A copy with these two replaced.
     NodeContext with(base::Scheduler& clock, rpc::Transport& calls) const {
-        return {config, executor, clock, random, metrics, calls, fatal, outside, directory, gate, time};
+        return {config, executor, clock,     random, metrics, calls,
+                fatal,  outside,  directory, gate,   time,    local_runs};
     }
 };
 

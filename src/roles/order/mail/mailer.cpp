@@ -425,11 +425,8 @@ private:
     }
 
     awaitable<void> run(std::uint64_t id, bool repeated) {
-        const std::uint64_t term = replica_.term();
-        base::result<std::uint64_t> current = 0;
-        if (applied_term_ != term || now() >= replica_.lease_until()) // a new leader may still be applying
-            current = co_await replica_.read_barrier(step_deadline());
-        if (current) applied_term_ = term;
+        // A new leader may still be applying, and a deposed one may not know it yet.
+        const auto current = co_await replica_.read_barrier(step_deadline());
         if (const UnsentMail* found = outbox().find(id);
             current && leads() && found != nullptr && found->is_waiting()) {
             const UnsentMail mail = *found;
@@ -588,7 +585,6 @@ private:
     LeaderTask task_;       ///< it has no run, because mails are sent side by side
     Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
-    std::uint64_t applied_term_ = 0; ///< in which this replica has applied all of earlier leaders
     std::map<shop::EntryNumber, std::string> taken_; ///< the commands that add the mails of these entries
     std::map<std::uint64_t, std::string> sent_;      ///< the commands that remove the mails with these ids
     bool removes_ = false;

@@ -24,6 +24,9 @@ struct Frontend {
                           [this](std::string request,
                                  base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
                               const auto invalidation = decode<Invalidation>(request).value();
+                              if (invalidation.index == 0 && invalidation.session != session)
+                                  co_return Errc::not_ready;
+                              if (invalidation.index == 0) co_return encode(InvalidationAnswer{session});
                               if (refusals > 0) {
                                   --refusals;
                                   co_return Errc::not_ready;
@@ -63,15 +66,28 @@ protected:
         return {config_, scheduler_.executor(), scheduler_, random_, metrics_, transport_};
     }
 
+    base::result<void> admit(cluster::FrontendSession who,
+                             const base::result<std::uint64_t>& confirmation = 1) {
+        const auto confirm = [confirmation](base::TimePoint) -> Call<std::uint64_t> {
+            co_return confirmation;
+        };
+        std::optional<base::result<void>> outcome;
+        boost::asio::co_spawn(
+            scheduler_.executor(), barrier_.admit(who, confirm),
+            [&](const std::exception_ptr&, base::result<void> result) { outcome = result; });
+        REQUIRE(scheduler_.run_until([&] { return outcome.has_value(); }, base::seconds(5)));
+        return *outcome;
+    }
     base::result<LeaseAnswer> ask(std::uint32_t frontend, std::uint64_t known_term = 0,
                                   std::uint64_t fence = 5) {
+        if (const auto admitted = admit({frontend, 100 + frontend}); !admitted) return admitted.error();
         return barrier_.grant({frontend, 100 + frontend, known_term}, fence,
                               scheduler_.now() + base::seconds(1));
     }
     /// Leads term 3; both frontends hold leases, and no earlier ones are left.
     void lead_with_registered_frontends() {
         barrier_.leading(3, 5);
-        scheduler_.run_for(config_.timings.lease + config_.timings.drift_margin);
+        scheduler_.run_for(config_.timings.election + config_.timings.lease + config_.timings.drift_margin);
         REQUIRE(ask(0));
         REQUIRE(ask(1));
     }
@@ -157,7 +173,7 @@ TEST_CASE_METHOD(BarrierTest, "a new leader writes when its predecessor's leases
                  "[roles][invalidation]") {
     barrier_.leading(3, 5);
     const auto passed = prepare({sell(1)});
-    CHECK_FALSE(passes(passed, config_.timings.lease));
+    CHECK_FALSE(passes(passed, config_.timings.election + config_.timings.lease));
     CHECK(passes(passed, config_.timings.drift_margin));
     CHECK(frontends_[0].told.empty()); // it is registered with nobody
 }
@@ -241,12 +257,43 @@ TEST_CASE_METHOD(BarrierTest, "only configured frontends get leases, and only wh
     CHECK(ask(0).error() == Errc::not_leader);
     barrier_.leading(3, 5);
     CHECK(ask(2).error() == Errc::invalid_argument);
+    REQUIRE(admit({0, 100}));
     CHECK(barrier_.grant({0, 100, 0}, 5, scheduler_.now()).error() == Errc::not_leader);
     const auto grant = ask(0);
     REQUIRE(grant);
     CHECK(grant->term == 3);
     CHECK(grant->fence == 5);
     CHECK(grant->duration_us == 1'000'000);
+}
+
+TEST_CASE_METHOD(BarrierTest,
+                 "only a confirmed leader admits a session, and only the one at the frontend's address",
+                 "[roles][invalidation]") {
+    barrier_.leading(3, 5);
+    const auto grant = [this](std::uint64_t session) {
+        return barrier_.grant({0, session, 0}, 5, scheduler_.now() + base::seconds(1));
+    };
+    CHECK(admit({0, 100}, Errc::timed_out).error() == Errc::not_leader);
+    CHECK_FALSE(grant(100));
+    CHECK(admit({0, 999}).error() == Errc::unauthorized);
+    CHECK_FALSE(grant(999));
+    REQUIRE(admit({0, 100}));
+    CHECK(grant(100));
+
+    network_.cut(endpoints_[0], {"catalog", 1});
+    network_.cut(endpoints_[1], {"catalog", 1});
+    CHECK(admit({0, 100}, Errc::timed_out)); // a renewal needs no round trip
+    CHECK(admit({1, 101}).error() == Errc::unreachable);
+}
+
+TEST_CASE_METHOD(BarrierTest, "a witness's report releases the batch, and a refused connection does not",
+                 "[roles][invalidation]") {
+    lead_with_registered_frontends();
+    frontends_[0].transport.close();
+    const auto passed = prepare({sell(1)});
+    CHECK_FALSE(passes(passed, milliseconds(500)));
+    barrier_.frontend_died({0, 100});
+    CHECK(*passed);
 }
 
 TEST_CASE_METHOD(BarrierTest, "a batch with very many tags is announced in several messages",

@@ -262,6 +262,22 @@ TEST_CASE("without a leader the lease runs out, and comes back with one", "[fron
     CHECK(shop->metric("bookstored_lease_registrations_total") == 2);
 }
 
+TEST_CASE("a deposed leader's grant does not undo its successor's invalidation", "[frontend][lease]") {
+    const auto shop = Shop::open();
+    const auto answerer = std::exchange(shop->transport.answerers[method::lease], [](const SentCall&) {
+        return std::optional<base::result<std::string>>(Errc::overloaded);
+    });
+    shop->scheduler.run_for(seconds(5));
+    REQUIRE(shop->announce(90, {"item/1"}, 6));
+    shop->scheduler.run_for(milliseconds(100));
+
+    shop->transport.answerers[method::lease] = answerer;
+    REQUIRE(shop->scheduler.run_until([&] { return shop->node->readiness().ready; }, milliseconds(100)));
+    shop->hold_queries();
+    shop->begin(Verb::get, "/lookup?item=1");
+    CHECK(shop->transport.made(method::query).back()->as<Query>().minimum_version == 90);
+}
+
 TEST_CASE("a new leader is asked at once, even while a request to the old one is pending",
           "[frontend][lease]") {
     const auto shop = Shop::open();

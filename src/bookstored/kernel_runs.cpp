@@ -1,0 +1,57 @@
+#include "bookstored/kernel_runs.hpp"
+
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <bookstore/platform/base/log.hpp>
+#include <bookstore/platform/base/text.hpp>
+
+namespace bookstore::server {
+namespace {
+
+std::string name_of_run(std::uint64_t session) {
+    return "run/" + base::hex(session);
+}
+
+} // namespace
+
+void KernelRuns::offer(std::uint64_t session) {
+    try {
+        listener_.emplace(loop_, scheduler_, name_of_run(session), [](LocalSocket&) {});
+    } catch (const boost::system::system_error& e) {
+        base::log::warning("cannot listen for witnesses; if this process dies, writes wait for its lease",
+                           {{"reason", e.code().message()}});
+    }
+}
+
+bool KernelRuns::watch(std::uint64_t session, std::function<void()> on_end) {
+    if (watched_.size() >= watched_max) return false;
+    LocalSocket socket(loop_);
+    const ucred run = connect_local(socket, name_of_run(session));
+    if (run.pid == 0 || run.uid != ::geteuid()) return false;
+
+    // If the pid belongs to another process by now, the frontend has ended already. So no report comes too
+    // early.
+    const auto pidfd = static_cast<int>(::syscall(SYS_pidfd_open, run.pid, 0));
+    if (pidfd < 0) {
+        const std::error_code failure(errno, std::system_category());
+        if (!std::exchange(has_warned_, true))
+            base::log::warning("cannot watch a frontend's process; if it dies, writes may wait for its lease",
+                               {{"reason", failure.message()}});
+        return false;
+    }
+    const auto process = watched_.emplace(watched_.end(), loop_, pidfd);
+    process->async_wait(boost::asio::posix::descriptor_base::wait_read,
+                        [this, process, report = std::move(on_end)](boost::system::error_code failure) {
+                            if (failure) return;
+                            watched_.erase(process);
+                            report();
+                        });
+    return true;
+}
+
+} // namespace bookstore::server

@@ -1,0 +1,35 @@
+#pragma once
+/// \file
+/// Finds a frontend's process by a Unix socket, and waits for its end on a pidfd.
+#include <list>
+#include <optional>
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+
+#include <bookstore/roles/group/node.hpp>
+
+#include "bookstored/local_socket.hpp"
+
+namespace bookstore::server {
+
+/// Sees the processes of the same user, network namespace and pid namespace.
+class KernelRuns final : public roles::LocalRuns {
+public:
+    /// Each takes a descriptor. The leases of further frontends on this host run out.
+    static constexpr std::size_t watched_max = 32;
+
+    KernelRuns(boost::asio::io_context& loop, base::Scheduler& scheduler)
+        : loop_(loop), scheduler_(scheduler) {}
+
+    void offer(std::uint64_t session) override;
+    bool watch(std::uint64_t session, std::function<void()> on_end) override;
+
+private:
+    boost::asio::io_context& loop_;
+    base::Scheduler& scheduler_;
+    std::optional<LocalListener> listener_;
+    std::list<boost::asio::posix::stream_descriptor> watched_;
+    bool has_warned_ = false;
+};
+
+} // namespace bookstore::server
