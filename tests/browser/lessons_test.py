@@ -140,6 +140,7 @@ class Lessons(unittest.TestCase):
         self.assertRegex(self.browser.find('.step').text, f'to {leader}: Store entries .*buy.*buy')
         self.step('See the result')
         self.assert_all_agree(8)
+        self.assertIn('wait for their election timers', self.step('Compare: pause the leader'))
         self.end(8)
 
     def test_4_a_leader_on_the_smaller_side(self):

@@ -181,15 +181,21 @@ async function* replicatedWrite(lab: Control): AsyncGenerator<Outcome, void> {
     yield {at_us: all.at_us, text: `The waiting purchase is made. All three have the same log again, and so the same stock: ${all.stock}.`};
 }
 
+/** Takes the leader `old` away with `command`, and waits for the vote that elects the next one. */
+async function replaceLeader(lab: Control, command: 'kill' | 'pause', old: Process) {
+    const began_us = await lab.command(`${command} ${old.name}`);
+    const leader = await lab.until(moment => leaderOf(moment)?.name !== old.name && leaderOf(moment));
+    const vote = lab.recording.between('messages', began_us, lab.now.time_ms * 1000).filter(([, , to, , , , contents]) =>
+        contents?.is === 'vote' && contents.group === 'catalog' && !contents.pre && lab.recording.name(to) === leader.name).at(-1)!;
+    return {leader, vote, time: milliseconds((vote[0] - began_us) / 1000)};
+}
+
 async function* crash(lab: Control): AsyncGenerator<Outcome, void> {
     const {leader: old} = await settled(lab, copies), number = lab.now.processes.findIndex(process => process.name === old.name);
-    const killed_us = await lab.command(`kill ${old.name}`);
-    const leader = await lab.until(moment => leaderOf(moment)?.name !== old.name && leaderOf(moment));
     const since = (from_us: number) => lab.recording.between('messages', from_us, lab.now.time_ms * 1000);
-    const vote = since(killed_us).filter(([, , to, , , , contents]) =>
-        contents?.is === 'vote' && contents.group === 'catalog' && !contents.pre && lab.recording.name(to) === leader.name).at(-1)!;
-    yield {message: vote, words: ['leader', 'term'],
-        text: `The followers hear no leader any more, and their election timers run out. After ${milliseconds((vote[0] - killed_us) / 1000)}, ${leader.name} has the other’s vote and its own: two of three. It leads the next term.`};
+    const killed = await replaceLeader(lab, 'kill', old);
+    yield {message: killed.vote, words: ['leader', 'term'],
+        text: `The kernel closes the dead leader’s connections, so the followers wait for no timer. After ${killed.time}, ${killed.leader.name} has the other’s vote and its own: two of three. It leads the next term.`};
     await lab.send('buy frontend-0');
     await lab.send('buy frontend-0');
     const without = await settled(lab, copies - 2);
@@ -200,6 +206,11 @@ async function* crash(lab: Control): AsyncGenerator<Outcome, void> {
     yield {message: sent, at_us: all.at_us, words: ['log', 'term'],
         text: `${old.name} is back with its old log and stock, and serves nobody yet. The leader finds where that log ends, and sends ${sent ? `entries ${count(sent[6]!.first!)} to ${count(sent[6]!.last!)}: only what is missing` : 'what is missing'}.`};
     yield {at_us: all.at_us, text: `${old.name} has applied the entries. It follows ${all.leader.name}, and all three have ${all.stock} in stock.`};
+    const paused = await replaceLeader(lab, 'pause', all.leader);
+    await lab.command(`resume ${all.leader.name}`);
+    await settled(lab, copies - 2);
+    yield {message: paused.vote, words: ['leader', 'term'],
+        text: `A paused leader keeps its connections open, like one whose host has lost power. The followers notice only silence, and wait for their election timers: ${paused.time}, against ${killed.time} after the kill. ${all.leader.name} then resumes, and follows ${paused.leader.name}.`};
 }
 
 async function* splitLeader(lab: Control): AsyncGenerator<Outcome, void> {
@@ -380,7 +391,7 @@ export const lessons: Lesson[] = [
         title: 'A crash and the return',
         question: 'The catalog’s leader crashes, and the shop sells on. How does that server get up to date when it returns?',
         choices: ['It gets the changes that it missed', 'It copies all data', 'It leads again with its old data'], right: 0, needs: {catalog: 3},
-        steps: ['Kill the leader', 'Buy two copies', 'Restart it', 'See the result'], run: crash,
+        steps: ['Kill the leader', 'Buy two copies', 'Restart it', 'See the result', 'Compare: pause the leader'], run: crash,
     },
     {
         title: 'A leader on the smaller side',
