@@ -6,7 +6,7 @@ import unittest
 from support.shop import Process, Shop, free_ports, wait_until, whole
 
 ELECTION_S, LEASE_S = 3, 6
-SETTINGS = f'[consensus]\nelection-ms = {ELECTION_S * 1000}\n[cache]\nlease-ms = {LEASE_S * 1000}\nlease-renewal-ms = 250\n'
+SETTINGS = f'[consensus]\nelection-ms = {ELECTION_S * 1000}\n[cache]\nlease-ms = {LEASE_S * 1000}\n'
 BOOKS = [{'id': 1, 'title': 'A book', 'topic': 'ds', 'cost': 100, 'stock': 1000}]
 
 
@@ -58,7 +58,8 @@ class DeadProcess(unittest.TestCase):
         twin.config.write_text(shop.config.read_text().replace(shop.frontend(1).address, twin.address))
         self.addCleanup(twin.kill)
         twin.start()
-        wait_until(lambda: 'another process answers at the address of frontend-1' in twin.readiness(), what='the refusal')
+        reason = 'another process answers at the address of frontend-1'
+        wait_until(lambda: reason in twin.readiness(), what='the refusal')
         self.assertTrue(any('refusing a frontend' in line for line in shop['catalog', 0].log_lines()))
         began = time.monotonic()
         shop.bought((1, 1), frontend=1)
