@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include <poll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -44,14 +45,21 @@ bool KernelRuns::watch(std::uint64_t session, std::function<void()> on_end) {
                                {{"reason", failure.message()}});
         return false;
     }
-    const auto process = watched_.emplace(watched_.end(), loop_, pidfd);
-    process->async_wait(boost::asio::posix::descriptor_base::wait_read,
-                        [this, process, report = std::move(on_end)](boost::system::error_code failure) {
-                            if (failure) return;
-                            watched_.erase(process);
-                            report();
-                        });
+    wait_for_end(watched_.emplace(watched_.end(), loop_, pidfd), std::move(on_end));
     return true;
+}
+
+void KernelRuns::wait_for_end(Processes::iterator process, std::function<void()> on_end) {
+    auto check = [this, process, report = std::move(on_end)](boost::system::error_code failure) mutable {
+        if (failure) return;
+        // Asio may end a wait for an event of a descriptor that was closed just before this one was opened.
+        pollfd ended{.fd = process->native_handle(), .events = POLLIN, .revents = 0};
+        if (::poll(&ended, 1, 0) != 1 || (ended.revents & POLLIN) == 0)
+            return wait_for_end(process, std::move(report));
+        watched_.erase(process);
+        report();
+    };
+    process->async_wait(boost::asio::posix::descriptor_base::wait_read, std::move(check));
 }
 
 } // namespace bookstore::server

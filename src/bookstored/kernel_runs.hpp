@@ -25,10 +25,14 @@ public:
     bool watch(std::uint64_t session, std::function<void()> on_end) override;
 
 private:
+    using Processes = std::list<boost::asio::posix::stream_descriptor>; ///< their pidfds
+
+    void wait_for_end(Processes::iterator process, std::function<void()> on_end);
+
     boost::asio::io_context& loop_;
     base::Scheduler& scheduler_;
     std::optional<LocalListener> listener_;
-    std::list<boost::asio::posix::stream_descriptor> watched_;
+    Processes watched_;
     bool has_warned_ = false;
 };
 
