@@ -271,7 +271,7 @@ private:
 
     bool allows_undoing(const Ledger::Order& order, const Ledger::OrderState& state) const {
         const Ledger::Step* step = state.last_step();
-        if (step == nullptr || order.is_final(*step, state) || ledger_.needs_count(*step, entry_))
+        if (step == nullptr || order.is_final(*step, state) || ledger_.may_need_count(*step, entry_))
             return false;
         // A key that the shop has forgotten can give one customer several orders.
         const auto erases = [&](const Exchange& other) {

@@ -259,13 +259,26 @@ void Ledger::note_counts(const Entry& entry) {
         for (const auto& [item, delta] : entry.stock)
             if (ShelfWork& last = shelf_work_[item].change(entry); delta > 0 && last.counted != entry.number)
                 last.restocked = entry.number;
-    if (!entry.import || entry.import->undoes == shop::EntryNumber{}) return;
+    if (!entry.import) return;
+    const std::int64_t copies = entry.stock.empty() ? 0 : entry.stock.front().delta;
+    imported_copies_[entry.number] = copies;
+    if (entry.import->undoes == shop::EntryNumber{}) return;
+    if (imported_copies_[entry.import->undoes] + copies > 0)
+        shelf_work_[entry.items().at(0)].change(entry).undone_in_part = entry.number;
     if (shop::EntryNumber& last = shelf_work_[entry.items().at(0)].change(entry).counted;
         last == entry.import->undoes)
         last = entry.import->former_count;
 }
 
 bool Ledger::needs_count(const Step& step, std::uint64_t entry) const {
+    return lacks_count(step, entry, &ShelfWork::restocked);
+}
+
+bool Ledger::may_need_count(const Step& step, std::uint64_t entry) const {
+    return needs_count(step, entry) || lacks_count(step, entry, &ShelfWork::undone_in_part);
+}
+
+bool Ledger::lacks_count(const Step& step, std::uint64_t entry, shop::EntryNumber ShelfWork::* doubt) const {
     const Entry& first = *step.first;
     if (!first.stock.empty()) return false;
     const bool was_shipped = orders.at(number(first.order)).before(first).status == "completed";
@@ -274,7 +287,7 @@ bool Ledger::needs_count(const Step& step, std::uint64_t entry) const {
         const bool is_lost =
             was_shipped ? std::ranges::count(first.returned, book.first, &shop::ReturnedLine::item) > 0
                         : copies_of(step.shelf, book.first) < 0;
-        return is_lost && last != nullptr && last->restocked > first.number && last->counted < first.number;
+        return is_lost && last != nullptr && last->*doubt > first.number && last->counted < first.number;
     });
 }
 

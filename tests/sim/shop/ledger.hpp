@@ -149,6 +149,8 @@ struct Ledger {
     std::int64_t postage(std::uint64_t entry) const;
     /// Whether the staff may have booked by hand the copies that `step` has not restocked.
     bool needs_count(const Step& step, std::uint64_t entry) const;
+    /// The same, or a delivery was taken back since, and some of its copies were not on the shelf.
+    bool may_need_count(const Step& step, std::uint64_t entry) const;
 
     std::map<std::uint64_t, const shop::Settings*, std::greater<>> settings; ///< by entry
     std::map<std::uint64_t, const shop::Book*> edited_books;                 ///< by entry
@@ -188,7 +190,11 @@ private:
     struct ShelfWork {
         shop::EntryNumber counted{};   ///< the last count that is not undone
         shop::EntryNumber restocked{}; ///< the last other entry that has added copies
+        shop::EntryNumber
+            undone_in_part{}; ///< the last undoing of an import that has left some of its copies
     };
+    bool lacks_count(const Step& step, std::uint64_t entry, shop::EntryNumber ShelfWork::* doubt) const;
+    std::map<shop::EntryNumber, std::int64_t> imported_copies_;
     std::map<shop::ItemId, Timeline<ShelfWork>> shelf_work_;
 };
 
