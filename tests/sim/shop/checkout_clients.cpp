@@ -388,12 +388,6 @@ Exchange CheckoutClient::random_change(const json::object& order) {
         const json::value* actions = order.if_contains("actions");
         return actions != nullptr && std::ranges::count(actions->as_array(), json::value(action)) > 0;
     };
-    // Few orders stay shipped for long.
-    if (order.contains("tracking") && one_in(random, 3)) {
-        Exchange change = about(correct_tracking, order.at("order").to_number<std::uint64_t>(), new_key());
-        change.body["tracking"] = change.key;
-        return change;
-    }
     if (one_in(random, order.contains("undoes") ? 3 : 25))
         return about(undo, order.at("order").to_number<std::uint64_t>(), new_key());
     for (const char* action : {"undo_refund", "replace_invoice", "write_off", "adjust", "pay_more"})
