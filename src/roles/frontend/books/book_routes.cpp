@@ -1,5 +1,7 @@
 // Reads of the catalogue, and changes to books.
 
+#include <bookstore/protocol/json.hpp>
+
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {

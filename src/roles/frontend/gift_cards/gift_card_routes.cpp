@@ -1,6 +1,7 @@
 // Gift cards, apart from their part in sales and orders.
 
 #include <boost/algorithm/string/case_conv.hpp>
+#include <boost/json/parse.hpp>
 
 #include <bookstore/platform/http/client_address.hpp>
 #include <bookstore/protocol/gift_cards.hpp>
