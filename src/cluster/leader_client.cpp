@@ -38,7 +38,17 @@ struct LeaderClient::Search {
     std::uint64_t finds = 0;                ///< how often a leader has answered or was named
     std::uint64_t names = 0;                ///< how often a leader was named
     std::deque<net::Promise<bool>> waiting; ///< each for recheck_interval or less
-    std::deque<net::Promise<bool>> pausing; ///< between two rounds
+    /// Between two rounds. Weak, because these calls own this object.
+    std::vector<std::weak_ptr<net::Promise<bool>>> pausing;
+
+    boost::asio::awaitable<void> pause(base::Scheduler& scheduler, base::TimePoint until) {
+        net::Promise<bool> named;
+        auto held = std::make_shared<net::Promise<bool>>(named);
+        std::erase_if(pausing, [](const auto& call) { return call.expired(); });
+        pausing.push_back(held);
+        const auto timer = scheduler.at(until, [own = std::move(held)] { own->set(false); });
+        co_await std::move(named).wait();
+    }
 
     bool is_full() const { return no_leader && active >= searches_max; }
     void found() {
@@ -121,7 +131,7 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
         search_->no_leader = true;
         if (!searching && search_->is_full()) continue;
         if (!searching) searching.emplace(search_);
-        if (search_->names == names) co_await wait_in(search_->pausing, retry.next_round(scheduler_.now()));
+        if (search_->names == names) co_await search_->pause(scheduler_, retry.next_round(scheduler_.now()));
     }
     co_return retry.failure();
 }
@@ -155,8 +165,8 @@ void LeaderClient::set_leader(const net::Endpoint& leader) {
     leader_ = static_cast<std::size_t>(found - group_.slots.begin());
     search_->found();
     ++search_->names;
-    for (const auto& call : std::exchange(search_->pausing, {}))
-        call.set(true);
+    for (const auto& pausing : std::exchange(search_->pausing, {}))
+        if (const auto call = pausing.lock()) call->set(true);
 }
 
 } // namespace bookstore::cluster
