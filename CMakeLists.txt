@@ -25,7 +25,13 @@ bookstore_part(service protocol outside papers findings
                roles/group roles/link roles/catalog roles/order roles/frontend server)
 bookstore_part(platform base verify consensus storage net http rpc cluster replication)
 bookstore_part(rules record shop import)
-bookstore_part(commands offline legacy ctl lab)
+if(CMAKE_BUILD_TYPE STREQUAL Debug AND NOT BOOKSTORE_SANITIZE)
+  # The demo waits only for these parts, so both processors share the last one.
+  bookstore_part(commands ctl)
+  bookstore_part(tools offline legacy lab)
+else()
+  bookstore_part(commands offline legacy ctl lab)
+endif()
 
 # Folders are layers. NEEDS are the layers that a layer may include; the test `layering` refuses any other include.
 bookstore_layer(base   FOLDER platform/base PRECOMPILES standard
