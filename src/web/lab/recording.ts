@@ -183,6 +183,9 @@ export class Recording {
             const {running, paused, connected, split_off, cut, delay_ms} = commanded ? next.processes[number]! : process;
             return {...process, running, paused, connected, split_off, cut, delay_ms};
         });
+        // An election can be over before a moment shows that the killed process has ended.
+        for (const {at_us, process, text} of [...before.events, ...next.events])
+            if (text === 'was killed' && at_us <= time_us) processes[process!]!.running = false;
         for (const [at_us, number, part, members] of [...next.changes, ...this.moment(index + 2)?.changes ?? []]) {
             const process = processes[number];
             if (process && at_us <= time_us && part !== 'refusal') Object.assign(process, {[part]: {...process[part], ...members}});
