@@ -209,7 +209,7 @@ class BelowTheFloor(unittest.TestCase):
         self.shop = self.enterContext(Shop(3, 3, 2, books=BOOKS))
         for process in self.shop.processes.values():
             process.programs = Path(os.environ['RELEASED_BIN'])
-        self.shop.start('--consensus.feature-level-max=12')
+        self.shop.start('--consensus.feature-level-max=13')
         self.bought = self.shop.bought((1, 1), key='old')
 
     def upgrade(self, *processes: Process) -> None:
@@ -233,7 +233,7 @@ class BelowTheFloor(unittest.TestCase):
         catalog.stop()
         self.upgrade(*(process for process in self.shop.processes.values() if process not in (catalog, frontend)))
         wait_until(self.shop.frontend().ready, what='the upgraded frontend')
-        catalog.start('--consensus.feature-level-max=12')
+        catalog.start('--consensus.feature-level-max=13')
         self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
         self.assertIn('install the version that the other hosts run', catalog.log_tail())
         wait_until(lambda: any('refusing a frontend' in server.log.read_text() for server in self.shop.of('catalog')),
