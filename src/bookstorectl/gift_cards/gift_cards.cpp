@@ -1,6 +1,7 @@
 // Lists, imports and changes gift cards.
 
 #include <random>
+#include <set>
 
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/protocol/gift_cards.hpp>

@@ -6,6 +6,7 @@
 
 #include <functional>
 
+#include <bookstore/platform/base/feature_level.hpp>
 #include <bookstore/raft/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 

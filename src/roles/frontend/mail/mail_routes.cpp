@@ -3,6 +3,7 @@
 #include <bookstore/platform/base/hash.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
+#include "roles/frontend/orders/order_routes.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {

@@ -1,6 +1,7 @@
 // The books to reorder, orders to suppliers, and the back office's CSV files.
 
 #include <bookstore/platform/base/time_zone.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/supply.hpp>
 
 #include "roles/frontend/orders/sales_report.hpp"
