@@ -1,6 +1,6 @@
 """A buyer and a reader of book 1 for the frontend of each test host, over TLS. They run in the network of the hosts
 until the standard input ends, and print a line of JSON for each completed purchase or read.
-Usage: tests/hosts/hosts run 0 python3 customers.py CA-FILE HOSTS"""
+Usage: tests/hosts/hosts run 0 python3 customers.py CA-FILE HOSTS [PACE_S]"""
 import http.client
 import itertools
 import json
@@ -13,7 +13,7 @@ import uuid
 
 ATTEMPT_S = 2           # for a connection, and for an answer
 AVOID_S = 0.5           # a frontend that has failed
-PACE_S = 0.05           # between the requests of one client
+PACE_S = 0.05           # between the requests of one client, unless an argument says otherwise
 GIVE_UP_S = 120         # on one purchase or read
 RUN_S_MAX = 3600
 
@@ -69,21 +69,21 @@ class Client:
         return self.request('GET', '/v1/books/1')
 
 
-def repeat(action):
+def repeat(action, pace):
     end = time.monotonic() + RUN_S_MAX
-    while not ended.wait(PACE_S) and time.monotonic() < end:
+    while not ended.wait(pace) and time.monotonic() < end:
         line = json.dumps(action())
         with output:
             print(line, flush=True)
 
 
-def main(ca_file, hosts):
+def main(ca_file, hosts, pace=PACE_S):
     context = ssl.create_default_context(cafile=ca_file)
     numbers = list(range(1, int(hosts) + 1))
     for first in range(len(numbers)):
         order = numbers[first:] + numbers[:first]
         for action in (Client(context, order).buy, Client(context, order).read):
-            threading.Thread(target=repeat, args=(action,)).start()
+            threading.Thread(target=repeat, args=(action, float(pace))).start()
     sys.stdin.read()
     ended.set()
 

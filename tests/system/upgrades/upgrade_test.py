@@ -157,6 +157,25 @@ class RollingUpgrade(unittest.TestCase):
             wait_until(lambda: self.levels() == [15, 15], what='the new feature level')
         self.check_first_save()
 
+    def kill_and_start(self, process):
+        process.kill()
+        self.wait_for_trade()
+        process.start()
+        self.shop.wait_settled()
+
+    def test_any_process_of_either_release_may_be_killed_meanwhile(self):
+        with self.trading():
+            for upgraded in ((0,), (0, 1)):
+                self.install(upgraded[-1], BIN)
+                for hosts in (upgraded, range(len(upgraded), 3)):
+                    for role in ('catalog', 'order'):
+                        self.let_lead(role, hosts)
+                        self.kill_and_start(self.shop.wait_leader(role))
+                    self.kill_and_start(self.shop.frontend(hosts[0]))
+            self.assertEqual([14, 14], self.levels())
+            self.install(2, BIN)
+            wait_until(lambda: self.levels() == [15, 15], what='the new feature level')
+
     def test_an_upgrade_that_keeps_the_feature_level_can_be_undone(self):
         with self.trading():
             for programs, host in itertools.product((BIN, Path(os.environ['RELEASED_BIN'])), range(3)):
