@@ -129,7 +129,7 @@ function(bookstore_executable name)
   add_executable(${name} src/${name}/main.cpp)
   target_compile_definitions(${name} PRIVATE BOOKSTORED_VERSION="${BOOKSTORED_VERSION}")
   target_link_libraries(${name} PRIVATE bookstore_${ARG_LAYER} bookstore_options)
-  # A package brings GCC's libstdc++ in this folder, because that of Debian 12 and 13 is too old (scripts/package).
+  # A package brings GCC's libstdc++ and libgcc in this folder, because Debian's are too old (scripts/package).
   set_target_properties(${name} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/${name} BUILD_WITH_INSTALL_RPATH ON
                                            INSTALL_RPATH_USE_LINK_PATH ON)
   if(MOLD AND CMAKE_BUILD_TYPE STREQUAL Debug)
