@@ -117,8 +117,8 @@ endfunction()
 
 function(embedded_source layer source)
   target_sources(${library_of_${layer}} PRIVATE ${source})
-  # The standard promises only 64 KiB for a string literal; GCC and Clang have no limit.
-  set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings SKIP_PRECOMPILE_HEADERS ON)
+  # GCC and Clang take long string literals, and C++26's #embed, but warn of both. The bytes of #embed go up to 255.
+  set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-w;-funsigned-char" SKIP_PRECOMPILE_HEADERS ON)
   # A change to a page or a text then compiles no other code.
   set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
@@ -167,25 +167,23 @@ function(bookstore_embed_folder layer folder name)
   if(BOOKSTORE_HOLLOW_PAGES AND folder MATCHES "^src/web/")
     hollow_pages(${CMAKE_BINARY_DIR}/embedded/${variable})
   endif()
+  set(arrays "")
   set(entries "")
   file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/embedded)
+  set(ENV{SOURCE_DATE_EPOCH} 0) # keeps the time out of the compressed files
   foreach(file ${files})
     get_filename_component(file_name ${file} NAME)
     set(compressed ${CMAKE_BINARY_DIR}/embedded/${file_name}.gz)
     # The format `raw` stores no paths, and refuses the default encoding for them.
-    file(ARCHIVE_CREATE OUTPUT ${compressed} PATHS ${file} FORMAT raw ENCODING OEM COMPRESSION GZip COMPRESSION_LEVEL 9)
+    file(ARCHIVE_CREATE OUTPUT ${compressed}.new PATHS ${file} FORMAT raw ENCODING OEM COMPRESSION GZip COMPRESSION_LEVEL 9)
+    file(COPY_FILE ${compressed}.new ${compressed} ONLY_IF_DIFFERENT)
     string(APPEND entries "    {\"${file_name}\"")
     foreach(content ${file} ${compressed})
-      file(SIZE ${content} size)
-      file(READ ${content} bytes HEX)
-      if(content STREQUAL compressed)
-        # Bytes 4 to 7 hold the current time. With it, every build would compile and link these files again.
-        string(SUBSTRING "${bytes}" 0 8 before)
-        string(SUBSTRING "${bytes}" 16 -1 after)
-        set(bytes "${before}00000000${after}")
-      endif()
-      string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
-      string(APPEND entries ",\n     {\"${bytes}\", ${size}}")
+      # ccache does not follow #embed, so the array's name changes with the contents.
+      file(SHA1 ${content} hash)
+      string(MAKE_C_IDENTIFIER ${file_name}_${hash} array)
+      string(APPEND arrays "constexpr char ${array}[] = {\n#embed \"${content}\" suffix(,)\n0};\n")
+      string(APPEND entries ", {${array}, sizeof ${array} - 1}")
     endforeach()
     string(APPEND entries "},\n")
   endforeach()
@@ -196,6 +194,7 @@ function(bookstore_embed_folder layer folder name)
 namespace bookstore::@scope@ {
 extern const std::span<const http::StaticFile> @variable@;
 namespace {
+@arrays@
 constexpr http::StaticFile @variable@_array[] = {
 @entries@};
 } // namespace
