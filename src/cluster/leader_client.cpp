@@ -33,29 +33,35 @@ RetryPolicy policy_for(const Group& group, std::size_t request_bytes) {
 
 /// Shared with the calls, which may be destroyed after the client when the loop is torn down.
 struct LeaderClient::Search {
-    bool no_leader = false;                 ///< a whole round has found none
-    std::size_t active = 0;                 ///< calls that go round all members meanwhile
-    std::uint64_t finds = 0;                ///< how often a leader has answered or was named
-    std::uint64_t names = 0;                ///< how often a leader was named
-    std::deque<net::Promise<bool>> waiting; ///< each for recheck_interval or less
-    /// Between two rounds. Weak, because these calls own this object.
-    std::vector<std::weak_ptr<net::Promise<bool>>> pausing;
+    bool no_leader = false;  ///< a whole round has found none
+    std::size_t active = 0;  ///< calls that go round all members meanwhile
+    std::uint64_t finds = 0; ///< how often a leader has answered or was named
+    std::uint64_t names = 0; ///< how often a leader was named
+    /// Weak, because these calls own this object.
+    using Calls = std::deque<std::weak_ptr<net::Promise<bool>>>;
+    Calls waiting; ///< for the searches of others, each for recheck_interval or less
+    Calls pausing; ///< between two rounds
 
-    boost::asio::awaitable<void> pause(base::Scheduler& scheduler, base::TimePoint until) {
-        net::Promise<bool> named;
-        auto held = std::make_shared<net::Promise<bool>>(named);
-        std::erase_if(pausing, [](const auto& call) { return call.expired(); });
-        pausing.push_back(held);
+    static boost::asio::awaitable<void> wait_in(Calls& calls, base::Scheduler& scheduler,
+                                                base::TimePoint until) {
+        net::Promise<bool> woken;
+        auto held = std::make_shared<net::Promise<bool>>(woken);
+        while (!calls.empty() && calls.front().expired())
+            calls.pop_front();
+        calls.push_back(held);
         const auto timer = scheduler.at(until, [own = std::move(held)] { own->set(false); });
-        co_await std::move(named).wait();
+        co_await std::move(woken).wait();
+    }
+    static void wake(Calls& calls) {
+        for (const auto& one : std::exchange(calls, {}))
+            if (const auto call = one.lock()) call->set(true);
     }
 
     bool is_full() const { return no_leader && active >= searches_max; }
     void found() {
         no_leader = false;
         ++finds;
-        for (const auto& waiter : std::exchange(waiting, {}))
-            waiter.set(true);
+        wake(waiting);
     }
 };
 
@@ -94,7 +100,8 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
     std::optional<Searching> searching;
     while (scheduler_.now() < deadline) {
         if (!searching && search_->is_full()) {
-            co_await wait_in(search_->waiting, std::min(deadline, scheduler_.now() + recheck_interval));
+            co_await Search::wait_in(search_->waiting, scheduler_,
+                                     std::min(deadline, scheduler_.now() + recheck_interval));
             continue;
         }
         const std::uint64_t names = search_->names;
@@ -131,7 +138,8 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
         search_->no_leader = true;
         if (!searching && search_->is_full()) continue;
         if (!searching) searching.emplace(search_);
-        if (search_->names == names) co_await search_->pause(scheduler_, retry.next_round(scheduler_.now()));
+        if (search_->names == names)
+            co_await Search::wait_in(search_->pausing, scheduler_, retry.next_round(scheduler_.now()));
     }
     co_return retry.failure();
 }
@@ -148,16 +156,6 @@ std::optional<std::size_t> LeaderClient::next_member(std::vector<bool>& asked) c
     return std::nullopt;
 }
 
-boost::asio::awaitable<void> LeaderClient::wait_in(std::deque<net::Promise<bool>>& waiting,
-                                                   base::TimePoint until) {
-    net::Promise<bool> found;
-    while (!waiting.empty() && waiting.front().given()) // timed out
-        waiting.pop_front();
-    waiting.push_back(found);
-    const auto timer = scheduler_.at(until, [found] { found.set(false); });
-    co_await std::move(found).wait();
-}
-
 void LeaderClient::set_leader(const net::Endpoint& leader) {
     const auto found = std::find_if(group_.slots.begin(), group_.slots.end(),
                                     [&](const Slot& slot) { return slot.endpoint == leader; });
@@ -165,8 +163,7 @@ void LeaderClient::set_leader(const net::Endpoint& leader) {
     leader_ = static_cast<std::size_t>(found - group_.slots.begin());
     search_->found();
     ++search_->names;
-    for (const auto& pausing : std::exchange(search_->pausing, {}))
-        if (const auto call = pausing.lock()) call->set(true);
+    Search::wake(search_->pausing);
 }
 
 } // namespace bookstore::cluster

@@ -1,7 +1,6 @@
 #pragma once
 /// \file
 /// Calls to the current leader of a replicated group.
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,7 +44,6 @@ private:
     class Searching;
 
     std::optional<std::size_t> next_member(std::vector<bool>& asked) const;
-    boost::asio::awaitable<void> wait_in(std::deque<net::Promise<bool>>& waiting, base::TimePoint until);
 
     rpc::Transport& transport_;
     base::Scheduler& scheduler_;
