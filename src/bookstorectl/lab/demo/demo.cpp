@@ -206,6 +206,7 @@ private:
             processes.push_back(json::object{{"role", to_string(role)}, {"id", id}});
         return {{"shop", shop_url()},
                 {"began", base::to_iso8601(context_.scheduler.wall_now())},
+                {"began_us", began_.time_since_epoch() / std::chrono::microseconds(1)}, // monotonic clock
                 {"processes", std::move(processes)},
                 {"customers", Network::customers},
                 {"book", followed_book},
@@ -308,7 +309,7 @@ private:
         const ProcessView& view = cluster_.processes()[process];
         const Network& network = cluster_.network();
         json::object out{{"name", view.name()},
-                         {"running", view.running},
+                         {"running", view.stays()},
                          {"paused", view.paused},
                          {"connected", network.connected(process)},
                          {"delay_ms", whole_ms(network.delay(process))},

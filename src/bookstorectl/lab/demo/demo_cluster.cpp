@@ -98,9 +98,9 @@ public:
             on_line(buffer.substr(0, size - 1));
             buffer.erase(0, size);
         }
-        co_await ended.async_wait(asio::posix::stream_descriptor::wait_read, as_result);
         int status = 0;
-        ::waitpid(self->pid_, &status, 0);
+        while (::waitpid(self->pid_, &status, WNOHANG) == 0)
+            co_await ended.async_wait(asio::posix::stream_descriptor::wait_read, as_result);
         on_end(WIFEXITED(status) ? "ended with status " + std::to_string(WEXITSTATUS(status))
                                  : "was ended by signal " + std::to_string(WTERMSIG(status)));
     }

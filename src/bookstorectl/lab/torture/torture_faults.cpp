@@ -129,14 +129,15 @@ awaitable<std::string> run_shell(std::string command, base::Scheduler& scheduler
     }
     boost::asio::posix::stream_descriptor ended(co_await boost::asio::this_coro::executor, handle);
     bool too_long = false;
-    // The process id stays valid, because waitpid() is called only after this timer has gone.
+    // The process id stays valid, because this timer goes in the same turn in which waitpid() succeeds.
     const auto limit = scheduler.after(time_max, [pid, &too_long] {
         too_long = true;
         kill(-pid, SIGKILL);
     });
-    co_await ended.async_wait(boost::asio::posix::stream_descriptor::wait_read, boost::asio::use_awaitable);
     int status = 0;
-    waitpid(pid, &status, 0);
+    while (waitpid(pid, &status, WNOHANG) == 0)
+        co_await ended.async_wait(boost::asio::posix::stream_descriptor::wait_read,
+                                  boost::asio::use_awaitable);
     co_return too_long ? "took too long, and was killed" : describe_exit(status);
 }
 
