@@ -133,6 +133,12 @@ Call<void> InvalidationBarrier::admit(cluster::FrontendSession who, ConfirmLeade
                                {{"frontend", who.frontend},
                                 {"reason", is_twin ? "another run answers there" : answer.error().message()},
                                 {"others", *others}});
+        if (is_twin)
+            context_.metrics
+                .gauge("bookstored_twin_timestamp_seconds",
+                       "When a second process has last claimed this frontend's id.",
+                       {{"frontend", process_name(cluster::Role::frontend, who.frontend)}})
+                .Set(base::unix_seconds(context_.scheduler.wall_now()));
         co_return is_twin ? Errc::unauthorized : Errc::unreachable;
     }
     leases_.admit(who, term);

@@ -154,6 +154,23 @@ void check_workarounds(const Facts& facts, bool has_bad_link, Check& check) {
                       "catalog servers can reach its port");
 }
 
+/// A late request of a frontend's former run looks like a twin's, so a frontend that has just started is left
+/// out.
+void check_twin(const Facts& facts, const Process& frontend, Check& check) {
+    constexpr double memory_seconds = 5;
+    const double started = total(frontend, "process_start_time_seconds") - frontend.ahead;
+    for (const Process& process : facts.processes)
+        for (const Sample& sample : samples_of(process, "bookstored_twin_timestamp_seconds")) {
+            const double claimed = sample.value - process.ahead;
+            if (label(sample, "frontend") == frontend.name &&
+                claimed > std::max(facts.now - memory_seconds, started + 1))
+                return check.warning("frontend-twin", place_of(frontend),
+                                     "a second process claims its id, and gets no lease",
+                                     "stop the process that does not listen at this address, or give it a "
+                                     "replica line and an id of its own");
+        }
+}
+
 /// Frontends derive these two metrics from what they have seen lately.
 void check_recent_failures(const Facts& facts, const Process& process, Check& check) {
     double restarts = 0;
@@ -262,6 +279,7 @@ void check_processes(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes) {
         if (auto finding = state_of(facts, process, links)) check.findings.push_back(std::move(*finding));
         check_recent_failures(facts, process, check);
+        check_twin(facts, process, check);
     }
     check_workarounds(facts, !links.distant.empty(), check);
     const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);

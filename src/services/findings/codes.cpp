@@ -26,6 +26,7 @@ constexpr Kind kinds[] = {
     {"handshake-fails"},
     {"detour"},
     {"frontend-on-probation"},
+    {"frontend-twin"},
     {"catalog-no-leader"},
     {"order-no-leader"},
     {"no-frontend"}, // only a replica raises it
