@@ -1,9 +1,10 @@
 #include "bookstorectl/replicas.hpp"
 
+#include <boost/json/parse.hpp>
+
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "bookstorectl/shop_api.hpp"
-#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -65,6 +66,36 @@ awaitable<base::result<http::Response>> send_to(Context& context, const net::End
     auto request = request_to(verb, std::move(target));
     if (!secret.empty()) request.headers.emplace_back("Authorization", "Bearer " + secret);
     co_return co_await context.send(to, std::move(request), context.options.timeout);
+}
+
+awaitable<std::string> ask_process(Context& context, findings::Process& process, base::Duration time) {
+    auto answer = co_await context.get(process.endpoint, "/readyz", time);
+    if (answer && answer->status != 200) process.unready = problem_text(*answer);
+    const base::WallTime asked = context.scheduler.wall_now(); // the connection is open now
+    if (answer) answer = co_await context.get(process.endpoint, "/metrics", time);
+    if (!answer || answer->status != 200) {
+        process.failure = answer ? problem_text(*answer) : answer.error().message();
+        co_return "";
+    }
+    process.take_metrics(answer->body, asked, context.scheduler.wall_now());
+    if (process.name.starts_with("frontend")) {
+        const auto status = co_await context.get(process.endpoint, "/v1/status", time);
+        boost::system::error_code ignored; // it stays null
+        if (status && status->status == 200) process.status = json::parse(status->body, ignored);
+    }
+    co_return std::move(answer->body);
+}
+
+awaitable<findings::Facts> ask_processes(Context& context, std::vector<ReplicaAddress> processes,
+                                         base::Duration time) {
+    findings::Facts facts;
+    for (const ReplicaAddress& process : processes)
+        facts.processes.push_back({process.instance(), process.endpoint});
+    TaskGroup questions(context.loop.get_executor());
+    for (findings::Process& process : facts.processes)
+        questions.start([&]() -> awaitable<void> { co_await ask_process(context, process, time); });
+    co_await questions.wait();
+    co_return facts;
 }
 
 awaitable<std::optional<int>> ReplicaSnapshot::rank() {
@@ -131,21 +162,12 @@ http::ClientRequest with_token(const Context& context, http::ClientRequest reque
 }
 
 awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except) {
-    const auto processes = co_await find_processes(context);
-    std::vector<findings::Process> serving;
-    TaskGroup calls(context.loop.get_executor());
-    for (const ReplicaAddress& process : processes) {
-        if (process.role == "frontend" || process.role == except) continue;
-        auto call = [&, to = &process]() -> awaitable<void> {
-            auto answer = co_await send_to(context, to->endpoint, "", http::Verb::get, "/readyz");
-            if (!answer || answer->status != 200) co_return;
-            answer = co_await send_to(context, to->endpoint, "", http::Verb::get, "/metrics");
-            if (answer) serving.emplace_back().samples = findings::parse_metrics(answer->body);
-        };
-        calls.start(std::move(call));
-    }
-    co_await calls.wait();
-    co_return findings::usual_shop_id(serving);
+    auto replicas = co_await find_processes(context);
+    std::erase_if(replicas,
+                  [&](const ReplicaAddress& one) { return one.role == "frontend" || one.role == except; });
+    findings::Facts facts = co_await ask_processes(context, std::move(replicas), context.options.timeout);
+    std::erase_if(facts.processes, [](const findings::Process& one) { return !one.unready.empty(); });
+    co_return findings::usual_shop_id(facts.processes);
 }
 
 } // namespace bookstore::ctl

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <bookstore/bookstorectl/offline/backup.hpp>
+#include <bookstore/services/findings/findings.hpp>
 
 #include "bookstorectl/command.hpp"
 
@@ -23,6 +24,7 @@ struct ReplicaAddress {
 
     bool catalog() const { return role == "catalog"; }
     std::string name() const { return role + " " + std::to_string(id); }
+    std::string instance() const { return role + "-" + std::to_string(id); }
 };
 
 /// All processes that the configuration names; without one, those that a frontend names. Throws
@@ -35,6 +37,14 @@ boost::asio::awaitable<std::vector<ReplicaAddress>> find_replicas(Context& conte
 /// One attempt, within --timeout. `to` outlives the call. `secret`: the cluster's credential, or empty.
 boost::asio::awaitable<base::result<http::Response>>
 send_to(Context& context, const net::Endpoint& to, std::string secret, http::Verb verb, std::string target);
+
+/// Asks `process` for its readiness and its metrics, and a frontend also for its status. Each question may
+/// take `time`. Returns the text of the metrics.
+boost::asio::awaitable<std::string> ask_process(Context& context, findings::Process& process,
+                                                base::Duration time);
+/// Asks all at once.
+boost::asio::awaitable<findings::Facts> ask_processes(Context& context, std::vector<ReplicaAddress> processes,
+                                                      base::Duration time = base::seconds(3));
 
 /// Adds the token of --admin-secret-file, if there is one.
 http::ClientRequest with_token(const Context& context, http::ClientRequest request);

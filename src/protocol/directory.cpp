@@ -250,6 +250,13 @@ replication::Layout Directory::first_layout(Role group) const {
     return layout;
 }
 
+std::string Directory::name_of(const net::Endpoint& address) const {
+    for (const Role role : {Role::catalog, Role::order, Role::frontend})
+        if (const auto found = std::ranges::find(of(role), address); found != of(role).end())
+            return process_name(role, static_cast<std::size_t>(found - of(role).begin()));
+    return to_string(address);
+}
+
 replication::Layout Directory::layout(Role group, const Roster& logged) {
     if (auto& stored = groups_.at(role_index(group)).logged; stored != logged) {
         stored = logged;

@@ -158,7 +158,7 @@ struct ForwardedUpdate : shop::Update {
     }
 };
 
-/// POST /v1/members.
+/// POST /v1/members and /v1/leadership.
 struct NewMember {
     std::int64_t slot = 0;
     static constexpr auto fields() { return list(field("slot", &NewMember::slot)); }

@@ -1,11 +1,9 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 
 #include "bookstorectl/hosts/entrance_check.hpp"
 #include "bookstorectl/replicas.hpp"
 #include "bookstorectl/shop_api.hpp"
-#include <bookstore/services/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -14,23 +12,6 @@ using boost::asio::awaitable;
 using findings::Process;
 using findings::Severity;
 namespace json = boost::json;
-
-awaitable<void> ask(Context& context, Process& process, std::string& metrics) {
-    auto answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/readyz");
-    if (answer && answer->status != 200) process.unready = problem_text(*answer);
-    const base::WallTime asked = context.scheduler.wall_now(); // the connection is open now
-    if (answer) answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/metrics");
-    if (!answer || answer->status != 200) {
-        process.failure = answer ? problem_text(*answer) : answer.error().message();
-        co_return;
-    }
-    metrics = answer->body;
-    process.take_metrics(metrics, asked, context.scheduler.wall_now());
-    if (!process.name.starts_with("frontend")) co_return;
-    const auto status = co_await send_to(context, process.endpoint, "", http::Verb::get, "/v1/status");
-    boost::system::error_code ignored; // it stays null
-    if (status && status->status == 200) process.status = json::parse(status->body, ignored);
-}
 
 /// Frontends send neither of these headers. A proxy that adds none cannot be seen.
 awaitable<void> look_for_proxy(Context& context, findings::ClientEndpoint& client) {
@@ -121,7 +102,10 @@ awaitable<int> examine_shop(Context& context) {
     TaskGroup questions(co_await boost::asio::this_coro::executor);
     std::map<std::string, std::string> metrics; // by process
     for (Process& process : facts.processes)
-        questions.start([&] { return ask(context, process, metrics[process.name]); });
+        questions.start([&]() -> awaitable<void> {
+            std::string text = co_await ask_process(context, process, context.options.timeout);
+            metrics[process.name] = std::move(text);
+        });
     for (findings::ClientEndpoint& client : facts.client_endpoints)
         questions.start([&] { return look_for_proxy(context, client); });
     co_await questions.wait();

@@ -93,15 +93,49 @@ awaitable<int> change_members(Context& context, std::string group, http::ClientR
     co_return 0;
 }
 
+/// `name`: "catalog-1". Only the leader answers, so the request is repeated until that replica does.
+awaitable<int> let_lead(Context& context, std::string name) {
+    const std::string secret = read_cluster_secret(context.options);
+    const auto replicas = co_await find_replicas(context);
+    const auto wanted = std::ranges::find(replicas, name, &ReplicaAddress::instance);
+    if (wanted == replicas.end())
+        throw UsageError("member lead " + name +
+                         ": allowed is a catalog or order server of the shop, such as " +
+                         (replicas.empty() ? "catalog-0" : replicas.front().instance()));
+
+    const auto request =
+        request_to(http::Verb::post, "/v1/leadership", record::to_json(roles::json::NewMember{wanted->id}));
+    const base::TimePoint began = context.scheduler.now();
+    for (;;) {
+        const http::Response response = co_await ask_group(context, replicas, wanted->role, secret, request);
+        if (response.status == 204) break;
+        // A new leader needs a moment to hear from its followers.
+        const base::Duration waited = context.scheduler.now() - began;
+        if (response.status != 409) require_success(response);
+        if (response.status == 409 && waited > base::seconds(1))
+            throw CommandFailed("refused: " + name +
+                                " does not vote, or does not answer its leader; see bookstorectl status");
+        if (waited > context.options.timeout)
+            throw CommandFailed(name + " has not become the leader; see its log");
+        co_await pause_between_polls(context);
+    }
+    if (context.json())
+        context.print_json({{"leader", name}});
+    else
+        context.out << name << " leads the " << wanted->role << " group\n";
+    co_return 0;
+}
+
 awaitable<int> member(Context& context) {
     const std::vector<std::string>& arguments = context.options.arguments;
     const std::string& verb = arguments.front();
     if (verb == "list" && arguments.size() == 1) return list_members(context, {"catalog", "order"});
     if (verb == "list" && arguments.size() == 2) return list_members(context, {parse_group(arguments[1])});
+    if (verb == "lead" && arguments.size() == 2) return let_lead(context, arguments[1]);
     if ((verb != "add" && verb != "remove") || arguments.size() != 3)
-        throw UsageError(
-            "member " + verb +
-            ": allowed are member list [GROUP], member add GROUP SLOT and member remove GROUP NODE");
+        throw UsageError("member " + verb +
+                         ": allowed are member list [GROUP], member lead NAME, member add GROUP SLOT and "
+                         "member remove GROUP NODE");
     const std::string group = parse_group(arguments[1]);
     if (verb == "remove")
         return change_members(context, group,
@@ -115,17 +149,19 @@ awaitable<int> member(Context& context) {
 
 const Command member_command{
     .name = "member",
-    .synopsis = "list|add|remove ...",
+    .synopsis = "list|lead|add|remove ...",
     .summary = "Shows or changes the members of a group.",
     .details =
-        "`member list [GROUP]`, `member add GROUP SLOT`, `member remove GROUP NODE`.\n\n"
+        "`member list [GROUP]`, `member lead NAME`, `member add GROUP SLOT`, `member remove GROUP NODE`.\n\n"
         "GROUP is catalog or order. `member list` shows every node: its slot, which is its place in the\n"
         "configuration, its standing, whether it answers the leader, and up to which entry its log is\n"
         "durable. A learner receives the log, and becomes a voter when it has caught up; a joining node\n"
         "waits to become a learner. A replica that lost its disk comes back as a new node, and replaces\n"
         "the old one by itself when that has been silent for some time. `member add` admits the joining\n"
         "node in a slot at once; `member remove` removes a node for good. Changes that would leave too\n"
-        "few healthy voters are refused.\n",
+        "few healthy voters are refused.\n"
+        "\n`member lead` hands the leadership of a group to a replica, such as catalog-1, and returns when\n"
+        "that leads. Use it before work on the leader's host.\n",
     .options = replica_call_options,
     .arguments_min = 1,
     .arguments_max = 3,

@@ -1,12 +1,15 @@
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
+#include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/protocol/heartbeat.hpp>
 
+#include "bookstorectl/replicas.hpp"
 #include "bookstorectl/shop_api.hpp"
 
 namespace bookstore::ctl {
@@ -15,6 +18,8 @@ namespace {
 using boost::asio::awaitable;
 using roles::find_member, roles::member_or_default;
 namespace json = boost::json;
+
+constexpr base::Duration answer_time_max = base::seconds(3); ///< a paused process delays the status this long
 
 /// The answer of /v1/status comes from a frontend of any version: members that are missing are shown as "-".
 std::string text(const json::value& from, std::string_view name) {
@@ -155,11 +160,12 @@ std::string show_cache(const json::value& cache) {
            " evictions, " + std::to_string(count("lease_losses")) + " lease losses\n";
 }
 
-/// `frontend`: the one that answered.
-std::string show_status(const json::value& status, const net::Endpoint& frontend, const Style& style) {
+std::string show_status(const json::value& status, const Style& style) {
     const json::array& replicas = status.at("replicas").as_array();
-    std::string out = style.bold("The shop as " + net::to_string(frontend) + " sees it") + "\n" +
-                      show_replicas(replicas, style) + show_problems(replicas, style);
+    const auto frontend = find_member<json::value>(status, "frontend");
+    std::string out = style.bold(frontend ? "The shop as " + text(*frontend, "address") + " sees it"
+                                          : "No frontend answers. The shop as each process sees itself") +
+                      "\n" + show_replicas(replicas, style) + show_problems(replicas, style);
     for (const json::value& group : member_or_default<json::array>(status, "groups"))
         out += show_group(group, style);
     out += show_versions(replicas, style);
@@ -174,22 +180,100 @@ std::string show_status(const json::value& status, const net::Endpoint& frontend
     return out + show_findings(member_or_default<json::array>(status, "findings"), style);
 }
 
-/// A frontend without a lease may be cut off. Its status then shows a healthy shop as down.
-bool lacks_lease(const json::value& status) {
-    return find_member<bool>(member_or_default<json::value>(status, "lease"), "live") == false;
+/// Scripts read the indented lines.
+std::string show_missing(const std::vector<std::string>& missing, const std::set<std::string>& absent,
+                         const Style& style) {
+    const std::string without = " without " + boost::join(absent, ", ");
+    if (missing.empty())
+        return style.green(absent.empty() ? "The shop is whole."
+                                          : "The shop would go on selling" + without + ".") +
+               "\n";
+    std::string out =
+        style.red(absent.empty() ? "The shop is not whole:" : "The shop would not sell" + without + ":") +
+        "\n";
+    for (const std::string& reason : missing)
+        out += "  " + printable(reason) + "\n";
+    return out;
 }
 
-awaitable<std::string> read_status(Context& context) {
-    http::Response response = co_await fetch(context.shop, "/v1/status");
-    for (std::size_t asked = 1; asked < context.shop.endpoint_count() && with_json(response, lacks_lease);
-         ++asked) {
-        context.shop.prefer_next();
-        response = co_await fetch(context.shop, "/v1/status");
+/// The status of a frontend, with the states that the processes have just given themselves: a frontend learns
+/// of a change only at its next heartbeat.
+json::object current_status(const Context& context, const std::vector<ReplicaAddress>& processes,
+                            const findings::Facts& facts) {
+    // A frontend without a lease may be cut off, and then shows a healthy shop as down.
+    const auto rank = [&](const findings::Process& one) {
+        return std::tuple(
+            one.status.is_object(),
+            member_or_default<bool>(member_or_default<json::value>(one.status, "lease"), "live"),
+            std::ranges::contains(context.options.endpoints, one.endpoint));
+    };
+    const json::value& best = std::ranges::max_element(facts.processes, {}, rank)->status;
+    json::object status = best.is_object() ? best.get_object() : json::object();
+    const auto seen = member_or_default<json::array>(best, "replicas");
+
+    json::array& replicas = status["replicas"].emplace_array();
+    for (const auto& [address, process] : std::views::zip(processes, facts.processes)) {
+        const auto* known = std::ranges::find(seen, address.instance(), [](const json::value& one) {
+            return text(one, "role") + "-" + text(one, "id");
+        });
+        json::object row{
+            {"role", address.role}, {"id", address.id}, {"address", net::to_string(address.endpoint)}};
+        if (known != seen.end())
+            row = known->as_object();
+        else if (process.failure.empty())
+            row["version"] = static_cast<std::uint64_t>(
+                findings::total(process, "bookstored_raft_applied_index", address.role));
+        row["state"] = !process.failure.empty() ? "down" : process.unready.empty() ? "up" : "resyncing";
+        row["leader"] = findings::leader_of(facts, address.role) == &process;
+        replicas.push_back(std::move(row));
     }
-    if (context.json()) co_return response.body + "\n";
-    co_return with_json(response, [&](const json::value& status) {
-        return show_status(status, context.shop.endpoint(), context.style);
-    });
+    return status;
+}
+
+/// The names of --without. "catalog-leader" is the process that leads now.
+std::set<std::string> absent_processes(const Options& options, const findings::Facts& facts) {
+    std::vector<std::string> names;
+    if (const auto given = options.setting("without"))
+        boost::split(names, *given, [](char c) { return c == ','; });
+    std::set<std::string> absent;
+    for (const std::string& name : names) {
+        if (name == "catalog-leader" || name == "order-leader") {
+            const findings::Process* leader = findings::leader_of(facts, name.substr(0, name.find('-')));
+            absent.insert(leader != nullptr ? leader->name
+                                            : name); // without a leader, it has no votes to spare
+        } else if (std::ranges::contains(facts.processes, name, &findings::Process::name)) {
+            absent.insert(name);
+        } else {
+            const auto all = facts.processes | std::views::transform(&findings::Process::name) |
+                             std::ranges::to<std::vector>();
+            throw UsageError("--without: '" + name + "' is no process; allowed are " +
+                             boost::join(all, ", ") + ", catalog-leader and order-leader, between commas");
+        }
+    }
+    return absent;
+}
+
+struct ShownStatus {
+    std::string text;
+    bool is_good = false; ///< the shop is whole, or can spare the processes of --without
+};
+
+awaitable<ShownStatus> read_status(Context& context) {
+    const auto processes = co_await find_processes(context);
+    if (processes.empty()) throw CommandFailed("the shop names no process");
+    const findings::Facts facts = co_await ask_processes(
+        context, processes, std::min<base::Duration>(context.options.timeout, answer_time_max));
+    const std::set<std::string> absent = absent_processes(context.options, facts);
+    const auto missing =
+        absent.empty() ? findings::find_missing(facts) : findings::find_missing_without(facts, absent);
+
+    json::object status = current_status(context, processes, facts);
+    status["whole"] = findings::find_missing(facts).empty();
+    status["missing"] = json::array(missing.begin(), missing.end());
+    if (context.json()) co_return ShownStatus{serialize(status) + "\n", missing.empty()};
+    co_return ShownStatus{show_status(status, context.style) + "\n" +
+                              show_missing(missing, absent, context.style),
+                          missing.empty()};
 }
 
 /// Overwrites the previous display: starts at the top left corner and clears what is left of each line.
@@ -202,7 +286,7 @@ awaitable<int> watch(Context& context, base::Duration interval, std::int64_t cou
     for (std::int64_t shown = 1;; ++shown) {
         std::string text;
         try {
-            text = co_await read_status(context);
+            text = (co_await read_status(context)).text;
         } catch (const CommandFailed& e) {
             text = context.style.red(e.what()) + "\n";
         }
@@ -218,11 +302,28 @@ awaitable<int> status(Context& context) {
     const base::Duration interval = context.options.duration("interval", base::seconds(1));
     const std::int64_t count = context.options.number("count", 0, 1, 1'000'000'000);
     if (context.options.has("watch")) co_return co_await watch(context, interval, count);
-    context.out << co_await read_status(context);
-    co_return 0;
+
+    const base::TimePoint deadline = context.scheduler.now() + context.options.duration("wait", {});
+    for (;;) {
+        const bool is_last = context.scheduler.now() >= deadline;
+        try {
+            const ShownStatus shown = co_await read_status(context);
+            if (shown.is_good || is_last) {
+                context.out << shown.text;
+                co_return shown.is_good ? 0 : 1;
+            }
+        } catch (const CommandFailed&) { // a frontend may still be starting
+            if (is_last) throw;
+        }
+        co_await pause_between_polls(context);
+    }
 }
 
 constexpr CommandOption status_options[] = {
+    {"wait", "SECONDS", "Waits this long at most for the exit status 0."},
+    {"without", "NAME,...",
+     "Asks whether the shop would go on selling without these\nprocesses, such as catalog-1 or "
+     "order-leader."},
     {"watch", "", "Repeats it until Ctrl-C, in place on a terminal."},
     {"interval", "SECONDS", "Between two repetitions: 1."},
     {"count", "N", "Ends after N repetitions."},
@@ -232,8 +333,8 @@ constexpr CommandOption status_options[] = {
 
 const Command status_command{
     .name = "status",
-    .synopsis = "[--watch]",
-    .summary = "Shows every replica as a frontend sees it.",
+    .synopsis = "[--wait=SECONDS] ...",
+    .summary = "Shows every process, and whether the shop is whole.",
     .details =
         "For each catalog and order replica: its state, whether it leads its group, the version and digest\n"
         "of its data, when it last answered, and when everything on its disk was last verified, or that it\n"
@@ -241,7 +342,11 @@ const Command status_command{
         "differs is shown in red. Below: slots of a group without a voter, a change of the members, "
         "processes\n"
         "whose replica lines differ from the members, which version each process runs while they differ,\n"
-        "the frontend's cache, and the findings.\n",
+        "the frontend's cache, and the findings.\n"
+        "\nThe shop is whole when every process serves, and every replica and tie-breaker votes. The "
+        "command\n"
+        "asks each process itself, so it must reach their ports. With --config it needs no frontend.\n"
+        "\nExit status: 0 the shop is whole, or would sell --without those processes; 1 otherwise.\n",
     .options = status_options,
     .run = &status,
 };

@@ -555,7 +555,7 @@ constexpr CommandOption host_options[] = {
     {"shared-address", "IP",
      "With add or entrance: a free address that moves to a\nhost that works, or none."},
     {"wait", "SECONDS", "With wait: gives up after this time: 600."},
-    {"ready", "", "With wait: also until all processes serve and vote."},
+    {"ready", "", "With wait: also until the shop is whole; see status."},
 };
 
 } // namespace

@@ -51,8 +51,6 @@ void compare_group(const json::value& group, const cluster::Config& config, cons
         found.known = false;
         return differs("names no members: it has no leader yet");
     }
-    if (roles::member_or_default<bool>(group, "degraded"))
-        found.unready = "the " + name + " group lacks a vote";
     if (const json::value& change = group.at("change"); change.is_object())
         differs((change.at("state") == "refused" ? "refuses the change: " : "is changing: ") +
                 std::string(change.at("detail").as_string()));
@@ -114,8 +112,6 @@ awaitable<MemberComparison> compare_members(Context& context, const cluster::Con
             for (const json::value& replica : answer.at("replicas").as_array()) {
                 const auto program = roles::member_or_default<std::string>(replica, "program");
                 if (!program.empty()) compared.release = program.substr(0, program.find('+'));
-                if (replica.at("state") != "up")
-                    compared.unready = std::string(replica.at("address").as_string()) + " is not up";
             }
             return compared;
         });
@@ -123,16 +119,6 @@ awaitable<MemberComparison> compare_members(Context& context, const cluster::Con
         found.difference = failure.what();
     }
     co_return found;
-}
-
-/// Asks each process, because a frontend may not have noticed a restart yet. Empty: all are ready.
-awaitable<std::string> find_unready_process(Context& context) {
-    const std::vector<ReplicaAddress> processes = co_await find_processes(context);
-    for (const ReplicaAddress& process : processes) {
-        const auto answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/readyz");
-        if (!answer || answer->status != 200) co_return to_string(process.endpoint) + " is not ready";
-    }
-    co_return "";
 }
 
 } // namespace
@@ -143,8 +129,9 @@ awaitable<int> wait_for_members(Context& context) {
     for (std::string shown;;) {
         MemberComparison found = co_await compare_members(context, config, config.replicas);
         if (context.options.has("ready") && found.difference.empty()) {
-            found.difference = found.unready;
-            if (found.unready.empty()) found.difference = co_await find_unready_process(context);
+            const auto processes = co_await find_processes(context);
+            const auto missing = findings::find_missing(co_await ask_processes(context, processes));
+            if (!missing.empty()) found.difference = missing.front();
         }
         if (found.difference.empty()) break;
         if (context.scheduler.now() >= deadline)

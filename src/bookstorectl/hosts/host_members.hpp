@@ -13,7 +13,6 @@ struct MemberComparison {
     bool known = false;          ///< both groups have named their members
     std::string difference;      ///< the first one; empty: none
     std::string unlisted;        ///< a member for which the file has no line, not even a retired one
-    std::string unready;         ///< the first replica that is down, or group that lacks a vote
     std::string release;         ///< of a replica, such as "0.2.0"
     bool is_below_floor = false; ///< a group has a feature level that this release does not serve
 };

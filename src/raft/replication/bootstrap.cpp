@@ -438,7 +438,8 @@ void Bootstrap::answered(unsigned slot, const base::result<std::string>& answer)
     const bool is_late = answer.has_error() && answer.error() == base::Errc::timed_out;
     // learn() clears it for a valid answer.
     others_[slot].failed = !is_late || node_.env.scheduler.now() >= others_[slot].heard_at + survey_time;
-    if (answer.has_error() && answer.error() == base::Errc::invalid_argument)
+    // A tie-breaker is refused until both sides know the roster; see is_plausible().
+    if (answer.has_error() && answer.error() == base::Errc::invalid_argument && !node_.options.frontend_slot)
         warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
     if (answer.has_value()) {
         const auto info = decode_peer_info(*answer);
@@ -468,6 +469,12 @@ bool Bootstrap::is_plausible(const PeerInfo& info, std::optional<unsigned> expec
         options.has_roster || info.member_count == 0 || info.member_count == options.members.size();
     if (info.group != options.group || !same_count || !node_.peers.slot_of(info.node) ||
         slot == options.slot || slot_in(info.node) != info.slot || expected_slot.value_or(slot) != slot) {
+        // The roster moves the tie-breaker to another slot. A process with an empty disk uses the slot of
+        // its file until it hears of the roster, so the files may well be equal.
+        const Member* asked = expected_slot ? &options.members[*expected_slot] : nullptr;
+        const bool may_be_tie_breaker =
+            asked != nullptr ? asked->tie_breaker || asked->vacant() : !node_.peers.slot_of(info.node);
+        if (may_be_tie_breaker && (options.has_roster || info.member_count == 0)) return false;
         const std::string count = info.member_count == 0 ? "" : " of " + std::to_string(info.member_count);
         warn(expected_slot.value_or(options.slot), "a peer claims to be replica " +
                                                        std::to_string(info.slot) + count + " in group " +
@@ -483,8 +490,7 @@ bool Bootstrap::is_plausible(const PeerInfo& info, std::optional<unsigned> expec
 
 void Bootstrap::warn(unsigned slot, const std::string& problem) {
     if (std::exchange(others_[slot].problem, problem) == problem) return;
-    base::log::warning(problem, {{"group", node_.options.group},
-                                 {"peer", net::to_string(node_.options.members[slot].endpoint)}});
+    base::log::warning(problem, {{"group", node_.options.group}, {"peer", node_.peers.name_of(slot)}});
 }
 
 void Bootstrap::learn(const PeerInfo& info) {

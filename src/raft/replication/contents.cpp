@@ -207,7 +207,7 @@ void Contents::evaluate(Comparison& comparison) {
             if (votes.size() > 1)
                 base::log::error("replicas differ", {{"group", node_.options.group},
                                                      {"version", comparison.version},
-                                                     {"replica", slot_in(node)},
+                                                     {"replica", node_.peers.name_of(node)},
                                                      {"digest", digest}});
         }
     }

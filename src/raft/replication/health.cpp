@@ -226,7 +226,7 @@ bool Health::transfer(StepDownReason reason) {
     if (reason == StepDownReason::disk_slow)
         base::log::warning("transferring leadership: the disk is slow",
                            {{"group", node_.options.group},
-                            {"to", slot_in(next)},
+                            {"to", node_.peers.name_of(next)},
                             {"ms_of_a_write", in_ms(node_.log.latency().typical(now))}});
     node_.driver.step(consensus::TransferRequested{next});
     return true;
@@ -274,7 +274,7 @@ void Health::compare_links() {
     attempts_ = {next, term, now, repeats ? attempts_.count + 1 : 1};
     base::log::warning("transferring leadership: another replica has better links",
                        {{"group", node_.options.group},
-                        {"to", slot_in(next)},
+                        {"to", node_.peers.name_of(next)},
                         {"ms_to_majority", in_ms(majority_delay(node_.options.slot))}});
     node_.driver.step(consensus::TransferRequested{next, true});
 }

@@ -107,7 +107,7 @@ void Membership::check() {
     if (!change) return;
     if (change->node != consensus::no_node) // a new level or roster is logged when it is committed
         base::log::info(log_text(change->kind), {{"group", node_.options.group},
-                                                 {"replica", slot_in(node_.options, change->node)},
+                                                 {"replica", node_.peers.name_of(change->node)},
                                                  {"node", number(change->node)}});
     node_.driver.step(consensus::ChangeRequested{*change});
 }

@@ -23,6 +23,12 @@ Peers::Slot Peers::slot_of(consensus::NodeId node) const {
     return slot;
 }
 
+std::string Peers::name_of(unsigned slot) const {
+    if (slot >= options_.members.size() || options_.members[slot].vacant()) return std::to_string(slot);
+    const net::Endpoint& address = options_.members[slot].endpoint;
+    return options_.name_of ? options_.name_of(address) : to_string(address);
+}
+
 rpc::Method Peers::number_of(GroupMethod method) const {
     return method_of(options_.methods, method);
 }

@@ -30,6 +30,9 @@ public:
 
     /// Nothing for consensus::no_node and for a node in a slot that is vacant or unknown.
     Slot slot_of(consensus::NodeId node) const;
+    /// For log lines: the name of the process in `slot`, or else the slot's number.
+    std::string name_of(unsigned slot) const;
+    std::string name_of(consensus::NodeId node) const { return name_of(slot_in(options_, node)); }
     rpc::Method number_of(GroupMethod method) const;
 
     /// Errc::not_ready without a slot; else as rpc::Transport::call().

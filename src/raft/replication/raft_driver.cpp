@@ -155,7 +155,8 @@ void RaftDriver::log_role(const consensus::RoleChange& change) const {
         return base::log::info("elected leader", {{"group", group}, {"term", term}});
     case consensus::Role::follower:
         if (const auto slot = node_.peers.slot_of(change.leader))
-            return base::log::info("follows", {{"group", group}, {"term", term}, {"leader", *slot}});
+            return base::log::info(
+                "follows", {{"group", group}, {"term", term}, {"leader", node_.peers.name_of(*slot)}});
         return base::log::info("has no leader", {{"group", group}, {"term", term}});
     case consensus::Role::pre_candidate:
     case consensus::Role::candidate:

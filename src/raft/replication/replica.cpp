@@ -208,6 +208,16 @@ bool RaftNode::hand_over() {
     return node_->leading() && node_->health.hand_over();
 }
 
+bool RaftNode::hand_over_to(unsigned slot) {
+    if (!node_->leading()) return false;
+    for (const auto& peer : node_->raft()->peers()) {
+        if (node_->peers.slot_of(peer.node) != slot || !node_->membership.can_lead(peer)) continue;
+        node_->driver.step(consensus::TransferRequested{peer.node});
+        return true;
+    }
+    return false;
+}
+
 void RaftNode::fail(const std::string& cause) {
     node_->fail(cause);
 }
@@ -274,6 +284,10 @@ struct Node::Metrics {
     Metrics(base::Metrics& metrics, const std::string& group)
         : leader(gauge(metrics, group, "leader", "1 when this replica leads its group")),
           failed(gauge(metrics, group, "failed", "1 when this replica has failed and needs a restart")),
+          behind(gauge(metrics, group, "behind", "1 while this replica has no leader, or catches up")),
+          without_vote(
+              gauge(metrics, group, "without_vote", "1 while this replica is no voter of its group")),
+          voters(gauge(metrics, group, "voters", "Voters of the group, as far as this replica knows")),
           term(gauge(metrics, group, "term", "Raft term")),
           committed(gauge(metrics, group, "committed_index", "Highest index known to be committed")),
           applied(gauge(metrics, group, "applied_index", "Highest index applied here")),
@@ -289,6 +303,9 @@ struct Node::Metrics {
 
     prometheus::Gauge& leader;
     prometheus::Gauge& failed;
+    prometheus::Gauge& behind;
+    prometheus::Gauge& without_vote;
+    prometheus::Gauge& voters;
     prometheus::Gauge& term;
     prometheus::Gauge& committed;
     prometheus::Gauge& applied;
@@ -322,6 +339,7 @@ Node::Node(ReplicaOptions o, const Environment& e, base::StateMachine& m, PrePro
       metrics_(std::make_unique<Metrics>(env.metrics, options.group)) {
     INVARIANT(options.slot < options.members.size() || options.frontend_slot);
     metrics_->failed.Set(0); // an earlier tie-breaker of this process may have set it
+    metrics_->without_vote.Set(1);
 }
 
 Node::~Node() = default;
@@ -336,6 +354,7 @@ void Node::start() {
     log.start();
     applier.start(loaded.state, loaded.restored.entries);
     restored_ = std::move(loaded.restored);
+    resync_from_ = applier.applied();
     listen();
     if (identity.removed) return fail(membership.removal_reason());
     if (identity.superseded_by != 0) return fail(bootstrap.superseded_reason());
@@ -432,7 +451,7 @@ void Node::on_idle() {
 
 void Node::update_feature_level() {
     const auto now = raft()->configuration_at(raft()->commit_index()).feature_level;
-    if (std::exchange(feature_level_, now) != now)
+    if (std::exchange(feature_level_, now) != now && served_before_)
         base::log::info("the group uses a new feature level", {{"group", options.group}, {"level", now}});
     if (is_below_floor() && voter() && leader_slot() && env.scheduler.now() >= floor_warning_at_) {
         floor_warning_at_ = base::TimePoint::max();
@@ -518,6 +537,11 @@ bool Node::voter() const {
     return (raft() != nullptr ? raft()->configuration() : identity.configuration).has_voter(identity.node);
 }
 
+bool Node::has_committed_vote() const {
+    return voter() &&
+           (raft() == nullptr || raft()->configuration_at(raft()->commit_index()).has_voter(identity.node));
+}
+
 std::optional<base::Errc> Node::absence() const {
     if (state == State::stopping || state == State::stopped) return base::Errc::stopping;
     if (raft() == nullptr) return base::Errc::not_ready;
@@ -578,7 +602,7 @@ Status Node::status() const {
     status.damage = health.damage();
     status.state_verified = health.state_scrubber.verified_at();
     status.log_verified = health.log_scrubber.verified_at();
-    status.voter = voter();
+    status.voter = has_committed_vote();
     status.node = identity.node;
     status.removed = identity.removed;
     for (const auto member : identity.initial_members)
@@ -605,16 +629,28 @@ Status Node::status() const {
 
 void Node::update_phase() {
     const auto now = phase();
-    if (std::exchange(logged_phase_, now) == now) return;
-    if (now == Phase::serving) {
-        served_before_ = true;
-        snapshots.forget();
+    metrics_->behind.Set(now == Phase::serving ? 0 : 1);
+    const auto before = std::exchange(logged_phase_, now);
+    if (before == now) return;
+    if (before == Phase::serving) {
+        resync_began_ = env.scheduler.now();
+        resync_from_ = applier.applied();
     }
-    base::log::info(to_string(now), {{"group", options.group}, {"reason", reason()}});
+    if (now != Phase::serving)
+        return base::log::info(to_string(now), {{"group", options.group}, {"reason", reason()}});
+
+    served_before_ = true;
+    snapshots.forget();
+    base::log::info("serving after a resync", {{"group", options.group},
+                                               {"from_version", resync_from_},
+                                               {"to_version", applier.applied()},
+                                               {"ms", env.scheduler.now() - resync_began_}});
 }
 
 void Node::update_metrics() {
     metrics_->leader.Set(is_leader() ? 1 : 0);
+    metrics_->without_vote.Set(has_committed_vote() ? 0 : 1);
+    metrics_->voters.Set(static_cast<double>(raft()->configuration().voters.size()));
     metrics_->term.Set(static_cast<double>(number(raft()->term())));
     metrics_->committed.Set(static_cast<double>(number(raft()->commit_index())));
     metrics_->applied.Set(static_cast<double>(applier.applied()));

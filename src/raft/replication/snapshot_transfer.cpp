@@ -208,7 +208,7 @@ std::optional<SnapshotHeader> SnapshotTransfer::header() const {
 }
 
 void SnapshotTransfer::succeeded(consensus::NodeId to, std::uint64_t sent_bytes) {
-    base::log::info("sent a snapshot", {{"to", number(to)},
+    base::log::info("sent a snapshot", {{"to", node_.peers.name_of(to)},
                                         {"version", made_->position.index},
                                         {"bytes", made_->bytes},
                                         {"sent_bytes", sent_bytes}});
@@ -221,7 +221,7 @@ void SnapshotTransfer::succeeded(consensus::NodeId to, std::uint64_t sent_bytes)
 
 void SnapshotTransfer::failed(consensus::NodeId to, const std::string& cause) {
     if (std::exchange(last_cause_[to], cause) != cause)
-        base::log::warning("could not send a snapshot", {{"to", number(to)}, {"cause", cause}});
+        base::log::warning("could not send a snapshot", {{"to", node_.peers.name_of(to)}, {"cause", cause}});
     transfers_[to].pause = node_.env.scheduler.after(retry_pause, [this, to] {
         const auto ended = transfers_.extract(to); // keeps the timer that runs this
         node_.driver.step(consensus::SnapshotSent{to, {}, false});

@@ -184,7 +184,7 @@ void CatalogNode::start() {
 
 Readiness CatalogNode::readiness() const {
     Readiness readiness = keeper_.readiness();
-    if (!readiness.ready) return readiness;
+    if (!readiness.is_up()) return readiness;
     if (state_.waits_for_order_number())
         return {false, "waits for the order servers, to learn which order numbers are in use"};
     if (serving_ && serving_->queries.is_indexing()) readiness.reason += "; building its search index";
@@ -250,7 +250,7 @@ std::vector<http::Route> CatalogNode::routes() {
           &CatalogNode::update);
     route(get, "/resync", for_cluster, &CatalogNode::resync);
     route(get, "/heartbeat", for_heartbeat, [this](http::Request&) {
-        return heartbeat_response(context_.config, replica_.status(), readiness().ready);
+        return heartbeat_response(context_.config, replica_.status(), readiness().is_up());
     });
     member_routes(routes, replica_, cluster::Role::catalog);
     backup_routes(routes, serving_->backups, cluster::Role::catalog);

@@ -35,6 +35,7 @@ replication::ReplicaOptions replica_options(const NodeContext& context, cluster:
     options.layout = [directory = context.directory.get(), group](const replication::Roster& logged) {
         return directory->layout(group, logged);
     };
+    options.name_of = std::bind_front(&Directory::name_of, context.directory.get());
     // The commands of one proposal have one stamp.
     options.admits = [time = context.time, group](std::string_view command) {
         return is_timely(*time, group, command);
@@ -103,6 +104,10 @@ Readiness readiness_of(const replication::Status& status) {
         if (!status.reason.empty()) reason += ": " + status.reason;
         return {false, std::move(reason)};
     }
+    if (!status.voter)
+        return {.reason =
+                    "has no vote yet: it answers reads, but its group still depends on the other replicas",
+                .answers_reads = true};
     std::string summary = status.role == consensus::Role::leader ? "leader" : "follower";
     summary += " in term " + std::to_string(status.term) + ", version " + std::to_string(status.applied);
     if (!status.shortage.empty()) summary += "; takes on no writes: " + status.shortage;

@@ -106,6 +106,17 @@ Handling add_member(replication::RaftNode& replica, http::Request& request, Chec
     co_return answer_to(outcome, node);
 }
 
+/// Only the leader answers: 202 when it has begun to hand over, and 204 when it is the replica in that slot.
+Reply hand_over(replication::RaftNode& replica, http::Request&, json::NewMember wanted) {
+    if (!replica.leading()) return http::not_done(http::problem_from(base::Errc::not_leader));
+    const auto slot = static_cast<unsigned>(std::clamp<std::int64_t>(wanted.slot, -1, 255));
+    if (replica.status().leader_slot == slot) return http::Response{204, "", {}, ""};
+    if (replica.hand_over_to(slot)) return http::Response{202, "", {}, ""};
+    return http::problem(409,
+                         "Slot " + std::to_string(wanted.slot) + " has no replica that votes and answers.",
+                         "change-refused");
+}
+
 struct MemberPath {
     NodeId node{};
     void read(http::Parameters& given) {
@@ -132,6 +143,7 @@ void member_routes(Routes& routes, replication::RaftNode& replica, cluster::Role
           [&replica, group](http::Request& r) { return list(replica, group, r.deadline); });
     route(post, "/v1/members", for_cluster, &add_member);
     route(delete_, "/v1/members/{node}", for_cluster, &remove_member);
+    route(post, "/v1/leadership", for_cluster, &hand_over);
     route(post, "/v1/notice", {.access = http::Access::internal, .body = BodyType::any},
           [&replica](http::Request&) {
               replica.note_existing_group();

@@ -220,7 +220,7 @@ std::vector<http::Route> OrderNode::routes() {
                 .Set(base::is_time_zone(saved->time_zone) ? 0 : 1);
         context_.metrics.gauge("bookstored_never_had_checkout", "1 until the shop's first checkout.")
             .Set(state_.customers().empty() ? 1 : 0);
-        return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
+        return heartbeat_response(context_.config, replica_.status(), readiness().is_up(), stuck,
                                   !state_.customers().empty() ||
                                       (saved != nullptr && !saved->deliveries.empty()));
     });

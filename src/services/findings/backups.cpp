@@ -19,6 +19,15 @@ bool has_replica_of(const Facts& facts, std::string_view group) {
     });
 }
 
+/// A shop to try things in: started by hand or by scripts/run-local, on loopback, and without secrets.
+bool is_sample_shop(const Facts& facts) {
+    return highest(facts, "bookstored_start_info") > 0 &&
+           std::ranges::all_of(facts.processes, [](const Process& one) {
+               return net::is_loopback(one.endpoint) &&
+                      key_in_force(one, "cluster.admin-secret-file").empty();
+           });
+}
+
 void check_last_backup(const Facts& facts, Check& check) {
     check.summary = "unknown while a group does not answer";
     if (!has_replica_of(facts, "catalog") || !has_replica_of(facts, "order")) return;
@@ -28,7 +37,9 @@ void check_last_backup(const Facts& facts, Check& check) {
                                    : "bookstorectl backup FILE now; journalctl -u bookstored-backup says why "
                                      "the daily one is missing";
     check.summary = "the last backup was made on " + date(last);
-    if (last == 0)
+    if (last == 0 && is_sample_shop(facts))
+        check.summary = "none; this is a sample shop, and a real one needs " + remedy;
+    else if (last == 0)
         check.warning("backup-missing", "shop", "no replica knows of a backup", remedy);
     else if (facts.now - last >= backup_age_max)
         check.warning("backup-old", "shop", check.summary, remedy);

@@ -1,6 +1,7 @@
 // The rules about the processes as a whole: who answers, who leads, and what they must have in common.
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <set>
 
 #include <boost/algorithm/string/join.hpp>
@@ -384,10 +385,18 @@ void check_votes(const Facts& facts, Check& check) {
                     replica.at("leader") == json::value(true))
                     ++leaders;
         const std::string where = std::string(group) + " group";
+        const Process* last = leaders == 0 ? last_with_data(facts, group) : nullptr;
         if (leaders == 0)
-            check.error(std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
-                        "start or repair more of its processes: it needs a majority");
-        if (highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
+            check.error(
+                std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
+                last == nullptr
+                    ? "start or repair more of its processes: it needs a majority"
+                    : std::format(
+                          "a majority has lost its data, and {0} has the newest. Stop the group's processes, "
+                          "and run bookstorectl recover --group={1} --others-are-gone on the data directory "
+                          "of {0}; see docs/operate/restore.md#recover-from-a-lost-majority",
+                          last->name, group));
+        if (last == nullptr && highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
             check.warning(
                 "votes-missing", where,
                 "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),

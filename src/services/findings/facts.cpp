@@ -81,10 +81,10 @@ void Process::take_metrics(std::string_view text, base::WallTime asked, base::Wa
         ahead = sample.value - base::unix_seconds(asked) - ahead_error;
 }
 
-double total(const Process& process, std::string_view name) {
+double total(const Process& process, std::string_view name, std::string_view group) {
     double sum = 0;
     for (const Sample& sample : samples_of(process, name))
-        sum += sample.value;
+        if (group.empty() || label(sample, "group") == group) sum += sample.value;
     return sum;
 }
 

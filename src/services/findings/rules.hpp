@@ -25,6 +25,10 @@ struct BadLinks {
 };
 BadLinks find_bad_links(const Facts& facts);
 
+/// If too many voters of `group` have lost their data for an election: the process with the newest data.
+/// Otherwise null.
+const Process* last_with_data(const Facts& facts, std::string_view group);
+
 /// By the frontends' requests to their own proxies.
 Effect effect_of_entrance(const Facts& facts);
 /// A following backup has just reported that the public address fails.

@@ -92,6 +92,8 @@ struct ReplicaOptions {
     base::Duration scrub_every = base::seconds(86'400); ///< from the start of one pass to the next
     /// Asked about the first command of each proposal from another process. False: it gets not_ready.
     std::function<bool(std::string_view command)> admits{};
+    /// Names a member in log lines. Without it, they have its address.
+    std::function<std::string(const net::Endpoint&)> name_of{};
     /// Called for each applied command while the log level is debug. Without it, writes are not logged.
     std::function<void(std::string_view command)> log_applied{};
 };
@@ -160,7 +162,7 @@ struct Status {
     std::vector<unsigned> slots_without_voter; ///< configured, but the group tolerates fewer failures
     consensus::Role role = consensus::Role::follower;
     std::uint64_t term = 0;
-    bool voter = true;
+    bool voter = true; ///< in the latest configuration, and in the committed one
     consensus::NodeId node = consensus::no_node;
     bool removed = false;      ///< from its group, for good
     std::uint64_t lineage = 0; ///< the same on all members of a group, and only there; 0: it has no group
@@ -292,6 +294,8 @@ public:
     void skip_terms(std::uint64_t terms);
     /// As leader: asks the next replica in turn to lead. False if none can.
     bool hand_over();
+    /// As leader: asks the replica in `slot` to lead. False if that is no voter that answers.
+    bool hand_over_to(unsigned slot);
     /// Stops taking part until the next start, as after a failure of the disk.
     void fail(const std::string& cause);
 

@@ -77,8 +77,11 @@ struct NodeContext {
 
 struct Readiness {
     bool ready = false;
-    std::string reason;       ///< why not; when ready, a summary for `systemctl status`
-    bool shows_pages = false; ///< a frontend that is not ready lacks only the order servers
+    std::string reason;         ///< why not; when ready, a summary for `systemctl status`
+    bool shows_pages = false;   ///< a frontend that is not ready lacks only the order servers
+    bool answers_reads = false; ///< a replica that is not ready lacks only its vote
+
+    bool is_up() const { return ready || answers_reads; } ///< for the heartbeat
 };
 
 /// Thread: the loop. Destroyed after the loop has run for the last time: its tasks refer to the node.

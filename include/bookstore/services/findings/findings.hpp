@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,8 +43,8 @@ struct Process {
     void take_metrics(std::string_view text, base::WallTime asked, base::WallTime answered);
 };
 
-/// The sum of a metric over all labels; 0 when there is none.
-double total(const Process& process, std::string_view name);
+/// The sum of a metric over all labels, or over those of `group`; 0 when there is none.
+double total(const Process& process, std::string_view name, std::string_view group = {});
 /// The shop id that most of the data of `processes` has; 0: none has one.
 std::uint64_t usual_shop_id(const std::vector<Process>& processes);
 /// The value of a key such as "http.idle-ms"; empty if the process reports none.
@@ -63,6 +64,16 @@ struct Facts {
     std::map<std::string, std::uint64_t> backups{}; ///< the daily ones on this host, with their shop ids
     bool of_frontend = false;                       ///< a frontend has gathered them, not `doctor`
 };
+
+/// The reasons why the shop is not whole, each a sentence that begins with a process or a group. A shop is
+/// whole when every process serves, and every replica and tie-breaker votes.
+std::vector<std::string> find_missing(const Facts& facts);
+/// Those of them that concern one process.
+std::vector<std::string> find_missing(const Process& process);
+/// The reasons why the shop would not go on selling without the processes in `absent`.
+std::vector<std::string> find_missing_without(const Facts& facts, const std::set<std::string>& absent);
+/// The process that leads `group`, by its own report; of several, the one in the latest term. Null: none.
+const Process* leader_of(const Facts& facts, std::string_view group);
 
 /// In seconds since 1970; 0: never. A backup counts when it has both groups.
 double last_backup(const Facts& facts);

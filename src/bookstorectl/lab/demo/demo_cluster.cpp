@@ -25,6 +25,7 @@
 #include <bookstore/platform/net/loop.hpp>
 
 #include "bookstorectl/books/books.hpp"
+#include "bookstorectl/replicas.hpp"
 #include "bookstorectl/shop_api.hpp"
 #include "platform/net/asio.hpp"
 
@@ -359,22 +360,24 @@ void Cluster::watch_stock(bool watches) {
     }
 }
 
-bool Cluster::can_sell() const {
-    return std::ranges::all_of(std::array{Role::catalog, Role::order, Role::frontend}, [this](Role role) {
-        return std::ranges::any_of(
-            views_, [role](const ProcessView& view) { return view.role == role && view.ready; });
-    });
-}
-
 awaitable<void> Cluster::wait_until_open() {
     constexpr base::Duration timeout = base::seconds(120);
     const base::TimePoint end = context_.scheduler.now() + timeout;
-    while (!can_sell() && !context_.interruption.happened()) {
+    std::vector<ReplicaAddress> processes;
+    for (std::size_t process = 0; process < views_.size(); ++process)
+        processes.push_back(
+            {std::string(to_string(views_[process].role)), views_[process].id, address(process)});
+    while (!context_.interruption.happened()) {
+        // People may inject faults before the shop is open, so it need not be whole.
+        const findings::Facts facts = co_await ask_processes(context_, processes, base::seconds(1));
+        if (findings::find_missing_without(facts, {}).empty()) break;
         const bool none_runs = std::ranges::none_of(views_, &ProcessView::running);
         if (none_runs || context_.scheduler.now() > end)
             throw CommandFailed("the shop does not open; --logs shows why");
-        co_await context_.pause(base::milliseconds(20));
+        co_await context_.pause(base::milliseconds(50));
     }
+    for (std::size_t process = 0; process < views_.size(); ++process) // the customers choose by it
+        co_await read_status(process);
 }
 
 awaitable<void> Cluster::set_up_classics() {

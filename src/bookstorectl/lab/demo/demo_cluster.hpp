@@ -101,7 +101,7 @@ public:
 
     /// Starts every process. `tasks` then watch them until stop(), also those that are added.
     void start(TaskGroup& tasks);
-    /// Until a process of each role can serve, or somebody interrupts it. Throws CommandFailed when that
+    /// Until the shop sells, or somebody interrupts it. Throws CommandFailed when that
     /// takes too long.
     boost::asio::awaitable<void> wait_until_open();
     /// Gives the shop of the classics its logo, texts, pages and covers from etc/classics, through the routes
@@ -165,7 +165,6 @@ private:
 
     void signal(std::size_t process, int number) const;
     void start_and_watch(std::size_t process);
-    bool can_sell() const;
     void start(std::size_t process);
     void on_line(std::size_t process, const std::string& line);
     std::string with_names(std::string text) const;

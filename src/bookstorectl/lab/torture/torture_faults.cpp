@@ -387,31 +387,14 @@ awaitable<void> FaultInjector::start_with_older_disk(Target target) {
     const base::TimePoint end = context_.scheduler.now() + recovery_max;
     for (base::TimePoint next_start{}; context_.scheduler.now() < end;) {
         const bool ready = co_await is_ready(target);
-        if (ready) {
-            const bool whole = co_await is_group_whole(target);
-            if (whole) co_return;
-        } else if (context_.scheduler.now() >= next_start) {
+        if (ready) co_return;
+        if (context_.scheduler.now() >= next_start) {
             static_cast<void>(co_await run_shell(start, context_.scheduler, recovery_max));
             next_start = context_.scheduler.now() + between_starts;
         }
         co_await context_.pause(poll_interval);
     }
     fail(target.name() + " has no vote a minute after it was started with an older disk");
-}
-
-/// The group of `target` has only voters, and all answer.
-awaitable<bool> FaultInjector::is_group_whole(Target target) {
-    std::string secret = read_cluster_secret(context_.options);
-    const auto answer =
-        co_await send_to(context_, target.endpoint, std::move(secret), http::Verb::get, "/v1/members");
-    if (!answer || answer->status != 200) co_return false;
-    const unsigned replicas = target.role == "catalog" ? sizes_.catalogs : sizes_.orders;
-    co_return with_json(*answer, [replicas](const boost::json::value& group) {
-        const boost::json::array& members = group.at("members").as_array();
-        return members.size() >= replicas && std::ranges::all_of(members, [](const auto& member) {
-                   return member.at("standing") == "voter" && member.at("answers").as_bool();
-               });
-    });
 }
 
 awaitable<void> FaultInjector::kill_all(base::Duration time) {
@@ -468,8 +451,9 @@ awaitable<void> FaultInjector::start_again(Target target) {
 }
 
 awaitable<bool> FaultInjector::is_ready(Target target) {
-    const auto answer = co_await context_.get(target.endpoint, "/readyz", base::seconds(1));
-    co_return answer && answer->status == 200;
+    findings::Process process{target.name(), target.endpoint};
+    co_await ask_process(context_, process, base::seconds(1));
+    co_return findings::find_missing(process).empty();
 }
 
 awaitable<void> FaultInjector::wait_until_ready(Target target) {

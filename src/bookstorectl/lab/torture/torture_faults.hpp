@@ -123,7 +123,6 @@ private:
     boost::asio::awaitable<void> await_contact(StoppedClocks& stop, Instant resumed);
     boost::asio::awaitable<void> restart_with_disk(Target target, bool restores);
     boost::asio::awaitable<void> start_with_older_disk(Target target);
-    boost::asio::awaitable<bool> is_group_whole(Target target);
     boost::asio::awaitable<void> kill_all(base::Duration time);
     /// Until the shop can do without `hit`; no other fault begins meanwhile.
     boost::asio::awaitable<void> wait_for_turn(std::set<ProcessId> hit);

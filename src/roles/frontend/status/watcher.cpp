@@ -214,6 +214,9 @@ std::string Watcher::status_page() {
     boost::json::object page = status_();
     boost::json::array found = shown_findings(page);
     page["findings"] = std::move(found);
+    const std::vector<std::string> missing = findings::find_missing(facts_);
+    page["whole"] = missing.empty();
+    page["missing"] = boost::json::array(missing.begin(), missing.end());
     page["links"] = findings::links_to_json(facts_);
     return boost::json::serialize(page);
 }
