@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include <bookstore/platform/http/problem.hpp>
 #include <bookstore/platform/net/loop.hpp>
 #include <bookstore/platform/net/stream.hpp>
 
@@ -28,10 +29,11 @@ bool cannot_serve(int status) {
     return status == 502 || status == 503 || status == 504;
 }
 
-/// Nothing when the attempt has an answer for the command. A proxy's or frontend's refusal, or an answer that
-/// is no HTTP, does not say whether the call was executed.
+/// Nothing when the attempt has an answer for the command. Only the type not-done says that the call was not
+/// executed; another refusal, or an answer that is no HTTP, leaves that open.
 std::optional<boost::system::error_code> failure_of(const result<http::Response>& attempt) {
     if (attempt && !cannot_serve(attempt->status)) return std::nullopt;
+    if (attempt && attempt->body.contains(http::not_done_type)) return Errc::not_ready;
     if (attempt || attempt.error() == Errc::protocol_error) return Errc::outcome_unknown;
     return attempt.error();
 }

@@ -35,7 +35,9 @@ void Retry::succeeded() {
 void Retry::record(boost::system::error_code why) {
     if (why == Errc::timed_out) ++timeouts_;
     if (why == Errc::timed_out && policy_.attempt_max < base::Duration::max() / 2) policy_.attempt_max *= 2;
-    if (!base::outcome_is_unknown(failure_) || base::outcome_is_unknown(why)) failure_ = why;
+    if (!base::outcome_is_unknown(failure_) || base::outcome_is_unknown(why) ||
+        MUTANT("refusal-hides-unknown"))
+        failure_ = why;
 }
 
 bool Retry::may_repeat(boost::system::error_code why) {

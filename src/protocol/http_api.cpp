@@ -30,7 +30,7 @@ http::Response refusal_response(const shop::Refusal& refusal, std::string_view m
 http::Response disk_full_response(const std::string& shortage) {
     return http::problem(503,
                          "Writes are refused, and nothing was changed: " + shortage + ". Reads still work.",
-                         "disk-full")
+                         "not-done")
         .with("Retry-After", "5");
 }
 
@@ -55,7 +55,7 @@ http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
             return http::problem_from(answer.error(),
                                       "The outcome could not be established in time. Repeating the request "
                                       "with the same Idempotency-Key is always safe.");
-        return http::problem_from(answer.error());
+        return http::not_done(http::problem_from(answer.error()));
     }
     if (answer->result == PurchaseAnswer::Result::unknown_item)
         return refusal_response(shop::UnknownItem{shop::ItemId{answer->item}}.refusal());
@@ -227,7 +227,7 @@ http::Response change_response(const shop::Outcome& outcome, std::uint64_t versi
 }
 
 http::Response change_failure(boost::system::error_code failure, bool has_key) {
-    if (!base::outcome_is_unknown(failure)) return http::problem_from(failure);
+    if (!base::outcome_is_unknown(failure)) return http::not_done(http::problem_from(failure));
     return http::problem_from(failure, has_key
                                            ? "The outcome could not be established in time. Repeating the "
                                              "request with the same Idempotency-Key is safe."

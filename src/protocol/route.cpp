@@ -12,7 +12,10 @@ boost::asio::awaitable<http::Response>
 answer_route(const RouteRules& rules, const Routes::RequireLevel& require_level,
              const std::function<Checked<Handling>(http::Request&)>& start, http::Request request) {
     if (auto refusal = refuse_body_type(request, rules.body)) co_return std::move(*refusal);
-    if (rules.level != 0) CO_CHECK(co_await require_level(rules.level, request.deadline));
+    if (rules.level != 0) {
+        const auto reached = co_await require_level(rules.level, request.deadline);
+        if (!reached) co_return http::not_done(reached.error());
+    }
     CO_TRY(handling, start(request));
     co_return co_await std::move(handling);
 }

@@ -52,6 +52,8 @@ inline constexpr std::array mutants{
     Mutant{"forgets-deposed-renewals", "shop",
            "a new leader forgets that its predecessor may still renew leases"},
     Mutant{"admits-unconfirmed", "shop", "a deposed leader admits a frontend that has restarted"},
+    Mutant{"refusal-hides-unknown", "shop",
+           "a purchase is called not done although an earlier attempt may have sold"},
     Mutant{"admits-twin", "shop", "a second frontend with the same id gets a lease"},
     Mutant{"takes-refusal-for-death", "shop", "a refused connection ends a frontend's lease"},
     Mutant{"counts-death-as-registration", "shop",

@@ -97,11 +97,11 @@ void ServerMetrics::closed_idle() {
 }
 
 Response full_response() {
-    return problem(503, "Too many connections; try again later.").with("Retry-After", "1");
+    return problem(503, "Too many connections; try again later.", "not-done").with("Retry-After", "1");
 }
 
 Response overloaded_response() {
-    return problem(503, "Server overloaded; try again later.").with("Retry-After", "1");
+    return problem(503, "Server overloaded; try again later.", "not-done").with("Retry-After", "1");
 }
 
 UnsentResponse::UnsentResponse(ConnectionManager& manager, Session& whose, std::size_t size)

@@ -53,6 +53,13 @@ int status_of(boost::system::error_code failure) {
     return 500;
 }
 
+void set_type_of_503(Response& response, std::string_view type) {
+    constexpr std::string_view before = R"({"type": ")", none = "about:blank";
+    if (response.status == 503 && response.body.starts_with(before) &&
+        response.body.compare(before.size(), none.size(), none) == 0)
+        response.body.replace(before.size(), none.size(), type);
+}
+
 } // namespace
 
 Response problem(int status, std::string_view detail, std::string_view type, std::string_view members_json) {
@@ -75,6 +82,15 @@ Response problem_from(boost::system::error_code failure, std::string_view detail
     if (status == 503) response.with("Retry-After", "1");
     if (status == 401) response.with("WWW-Authenticate", "Bearer");
     return response;
+}
+
+Response not_done(Response response) {
+    set_type_of_503(response, not_done_type);
+    return response;
+}
+
+void type_as_unknown(Response& response) {
+    set_type_of_503(response, "urn:bookstored:outcome-unknown");
 }
 
 } // namespace bookstore::http

@@ -420,7 +420,7 @@ std::optional<Response> Router::refuse(const Route& route, const Request& reques
     }
     if (!route.safe && request.verb == Verb::head) return text_response("");
     if (changes(route) && is_prefetch(request))
-        return problem(503, "This request changes something, so it is not served as a prefetch.");
+        return problem(503, "This request changes something, so it is not served as a prefetch.", "not-done");
     return std::nullopt;
 }
 
@@ -468,8 +468,9 @@ boost::asio::awaitable<void> Router::identify(std::string token, Request request
     if (person || person.error() == base::Errc::not_found)
         dispatch(request, std::move(responder));
     else
-        std::move(responder).send(problem_from(
-            base::Errc::not_ready, "This server cannot check the token at the moment; nothing was changed."));
+        std::move(responder).send(
+            not_done(problem_from(base::Errc::not_ready,
+                                  "This server cannot check the token at the moment; nothing was changed.")));
 }
 
 void Router::dispatch(Request& request, Responder responder) const {
@@ -519,6 +520,7 @@ void Router::dispatch(Request& request, Responder responder) const {
         };
         responder = std::move(responder).edited_by(log_change);
     }
+    if (changes(route)) responder = std::move(responder).edited_by(&type_as_unknown);
     route.handler(request, std::move(responder));
 }
 

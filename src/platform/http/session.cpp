@@ -220,7 +220,8 @@ std::optional<std::size_t> Session::limit_body(Request& head, std::optional<std:
         body_refusal_ =
             problem(413, "The request's body is longer than " + std::to_string(bytes_max) + " bytes.");
     } else if (!manager_->add_upload(bytes, is_open)) {
-        body_refusal_ = problem(503, "Too many uploads at once; try again later.").with("Retry-After", "1");
+        body_refusal_ =
+            problem(503, "Too many uploads at once; try again later.", "not-done").with("Retry-After", "1");
     } else {
         upload_bytes_ = bytes;
         return bytes_max;
@@ -593,8 +594,9 @@ void Session::on_expired() {
 void Session::answer_late() {
     answered_late_ = true;
     manager_->metrics.rejected(Rejection::request_time);
-    const auto late = problem(503, "The request took too long; whether it had an effect is not known.")
-                          .with("Retry-After", "1");
+    const auto late =
+        problem(503, "The request took too long; whether it had an effect is not known.", "outcome-unknown")
+            .with("Retry-After", "1");
     error_code ignored;
     if (write_last(late)) stream_.shutdown_send(ignored);
     manager_->metrics.answered(late.status, manager_->scheduler.now() - arrived_);

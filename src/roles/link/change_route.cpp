@@ -91,8 +91,8 @@ Handling propose_change(const ChangeContext& context, http::Request& request, Bo
     for (base::Scheduler& clock = context.link.context().scheduler; context.link.feature_level() == 0;) {
         const auto next = clock.now() + level_check_interval;
         if (next >= request.deadline)
-            co_return http::problem_from(base::Errc::not_ready,
-                                         "No catalog replica has answered yet; nothing was changed.");
+            co_return http::not_done(http::problem_from(
+                base::Errc::not_ready, "No catalog replica has answered yet; nothing was changed."));
         co_await net::sleep_until(clock, next);
     }
     CO_CHECK(set_terms(context, request, command));
@@ -108,7 +108,8 @@ Handling propose_change(const ChangeContext& context, http::Request& request, Bo
     for (bool first = true;; first = false) {
         std::string bytes =
             std::visit([](const auto& specific) { return shop::EncodedCommand(specific).bytes; }, command);
-        if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
+        if (const auto level = context.link.missing_level(bytes))
+            co_return http::not_done(feature_level_response(*level));
         if (dry_run) {
             CO_TRY(outcome, co_await context.link.ask(method::preview_import, bytes, request.deadline));
             co_return change_response(outcome, 0);

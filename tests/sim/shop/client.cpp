@@ -243,7 +243,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     if (must_be_refused && accepted && !context_.seen.may_forget() && !context_.seen.short_keys)
         context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
-    co_return answered;
+    co_return answered && response->status != 503;
 }
 
 verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::Buy& buy,
@@ -264,6 +264,9 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
             context_.fail("status 422 for the key " + buy.key + ", which was used for one purchase only");
         return refused;
     case 503:
+        if (response.body.contains("urn:bookstored:not-done")) return refused;
+        if (!response.body.contains("urn:bookstored:outcome-unknown"))
+            context_.fail("a 503 for a purchase does not say whether it has had an effect: " + response.body);
         return unknown;
     default:
         context_.fail("status " + std::to_string(response.status) + " for a purchase: " + response.body);

@@ -86,7 +86,8 @@ private:
     }
 
     http::Response not_changed(boost::system::error_code failure) const {
-        if (const std::string full = context_.selector.full_disks(); !full.empty())
+        if (const std::string full = context_.selector.full_disks();
+            !full.empty() && failure == base::Errc::overloaded)
             return disk_full_response(full);
         return http::problem_from(failure, failure.message() + "; repeating the request is safe.");
     }

@@ -355,7 +355,7 @@ TEST_CASE("the refusal of a write names the full disk", "[frontend][order]") {
     shop->scheduler.run_for(milliseconds(1'100));
     const auto response = shop->send(Verb::post, "/buy?item=2");
     CHECK(response.status == 503);
-    CHECK_THAT(response.body, Catch::Contains("urn:bookstored:disk-full"));
+    CHECK_THAT(response.body, Catch::Contains("urn:bookstored:not-done"));
     CHECK_THAT(response.body, Catch::Contains("order 1: 12 MiB are left"));
     CHECK_FALSE(header_of(response, "Retry-After").empty());
     CHECK_FALSE(header_of(response, "Idempotency-Key").empty()); // to repeat it with
