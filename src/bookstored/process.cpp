@@ -119,7 +119,9 @@ http::Limits within_descriptors(const cluster::Config& config) {
 http::OwnSites own_sites(const cluster::Config& config) {
     const auto key = std::ranges::find(config.keys, "http.refuse-other-sites", &cluster::KeyInForce::key);
     const std::string chosen = key == config.keys.end() ? "" : key->values.front();
-    http::OwnSites own{chosen.empty() ? config.credentials.administrators.empty() : chosen == "yes"};
+    http::OwnSites own{.refuses_others = chosen != "no",
+                       .refuses_names =
+                           chosen.empty() ? config.credentials.administrators.empty() : chosen == "yes"};
     own.origins = config.allowed_origins;
     if (const std::string& url = config.checkout.url; !url.empty())
         own.origins.push_back(base::lower_ascii(url.substr(0, url.find('/', url.find("//") + 2))));

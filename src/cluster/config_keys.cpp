@@ -353,7 +353,7 @@ const std::array keys{
         [](Config& c, uint64_t v) { c.http.write_time = ms(v); }},
     Key{"http", "refuse-other-sites", "yes|no", "", "", {}, "yes or no",
         "yes: pages of other origins than checkout.url and frontend.allowed-origins can change nothing, and requests must "
-        "use one of their host names, an IP address or a name without a dot. The default is yes, unless the shop has administrators.",
+        "use one of their host names, an IP address or a name without a dot. The default is yes, but a shop with administrators then accepts every name.",
         [](Config&, const std::string& text) { static_cast<void>(is_yes(text)); }}, // read from Config::keys
 
     Key{"storage", "log-keep-mb", "MB", "64", "MiB", {1, 1'048'576}, "",

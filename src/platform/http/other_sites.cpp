@@ -20,16 +20,17 @@ bool is_from_browser(const Request& request) {
 bool is_sent_by_another_site(const Request& request, const std::vector<std::string>& allowed) {
     const auto origin = request.header("Origin");
     const auto is_allowed = [&](const std::string& one) { return one == "*" || one == origin; };
-    if (std::ranges::any_of(allowed, is_allowed)) return false;
+    // A page can send a token only to a server that allows its origin.
+    if (std::ranges::any_of(allowed, is_allowed) || bearer(request.headers)) return false;
     if (const auto site = request.header("Sec-Fetch-Site")) return *site != "same-origin" && *site != "none";
     if (!origin) return is_from_browser(request);
-    return *origin != "http://" + std::string(request.header("Host").value_or(""));
+    return !origin->ends_with("://" + std::string(request.header("Host").value_or("")));
 }
 
 } // namespace
 
 bool OwnSites::admits_host(const Request& request) const {
-    if (!refuses_others) return true;
+    if (!refuses_names) return true;
     const std::string_view host = request.header("Host").value_or(""); // every browser sends one
     const std::string_view name = host.substr(0, host.find(':'));      // just "[" for an IPv6 address
     return !name.contains('.') || name.find_first_not_of("0123456789.") == std::string_view::npos ||

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Protects a server without passwords from the other web sites that a browser on its host has open.
+/// Protects the routes that need no credential from the other web sites that a browser has open.
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,7 +11,8 @@ namespace bookstore::http {
 
 /// The host names and origins that a server accepts as its own.
 struct OwnSites {
-    bool refuses_others = true;
+    bool refuses_others = true; ///< changes from the pages of other origins
+    bool refuses_names = true;  ///< every request to a foreign name
     /// In lower case. IP addresses and names without a dot need no entry: no stranger can register those.
     std::vector<std::string> names = {};
     std::vector<std::string> origins = {}; ///< origins whose pages may change data; "*": all
