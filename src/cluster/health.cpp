@@ -160,6 +160,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         else
             replica.health.missed();
         report_change(before, replica.health.view());
+        if (heartbeat_handler) heartbeat_handler(replica.health.view());
         const bool is_awaited = scheduler.now() < awaited_until[static_cast<std::size_t>(before.role)];
         const base::Duration interval = is_awaited ? settings.interval / 10 : settings.interval;
         const base::TimePoint next = std::max(started + interval, scheduler.now());
@@ -200,6 +201,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     std::array<std::size_t, 3> turn{};          ///< round-robin, by role
     std::array<base::TimePoint, 3> awaited_until{};
     std::vector<std::function<void(const ReplicaView&)>> handlers;
+    std::function<void(const ReplicaView&)> heartbeat_handler;
     bool running = false;
 };
 
@@ -235,6 +237,10 @@ std::size_t HealthMonitor::ids(Role role) const {
 
 void HealthMonitor::on_change(std::function<void(const ReplicaView&)> handler) {
     impl_->handlers.push_back(std::move(handler));
+}
+
+void HealthMonitor::on_heartbeat(std::function<void(const ReplicaView&)> handler) {
+    impl_->heartbeat_handler = std::move(handler);
 }
 
 void HealthMonitor::report_refused(Role role, unsigned id) {

@@ -101,6 +101,8 @@ public:
 
     /// Called after every change of a replica's state or leadership.
     void on_change(std::function<void(const ReplicaView&)> handler);
+    /// Called after each heartbeat, answered or not.
+    void on_heartbeat(std::function<void(const ReplicaView&)> handler);
     /// A request met a refused or reset connection: counts at once, and the replica is polled again at once.
     void report_refused(Role role, unsigned id);
 

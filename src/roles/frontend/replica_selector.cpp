@@ -1,10 +1,13 @@
 #include "roles/frontend/replica_selector.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 
 #include <prometheus/counter.h>
+#include <prometheus/gauge.h>
 
+#include <bookstore/platform/base/log.hpp>
 #include <bookstore/platform/base/mutant.hpp>
 #include <bookstore/platform/net/loop.hpp>
 
@@ -21,7 +24,48 @@ ReplicaSelector::ReplicaSelector(const NodeContext& context, cluster::HealthMoni
       limits(context.metrics, context.scheduler),
       config_(context.config),
       scheduler_(context.scheduler),
-      monitor_(monitor) {}
+      metrics_(context.metrics),
+      monitor_(monitor) {
+    monitor.on_heartbeat(std::bind_front(&ReplicaSelector::show, this));
+    context.directory->on_change([this, &directory = *context.directory] {
+        for (const Role role : {Role::catalog, Role::order, Role::frontend})
+            for (const auto& [id, address] : std::views::enumerate(directory.of(role)))
+                metrics_.set_hidden({"replica", process_name(role, static_cast<std::size_t>(id))},
+                                    cluster::is_retired(address));
+    });
+}
+
+void ReplicaSelector::show(const cluster::ReplicaView& replica) {
+    std::uint64_t lag = 0;
+    for (unsigned id = 0; id < monitor_.ids(replica.role); ++id)
+        lag = std::max(lag, std::max(monitor_.view(replica.role, id).last.version, replica.last.version) -
+                                replica.last.version);
+    const std::string name = process_name(replica.role, replica.id);
+    metrics_
+        .gauge("bookstored_replica_state", "By this frontend's heartbeats: 0 down, 1 resyncing, 2 up.",
+               {{"replica", name}})
+        .Set(std::to_underlying(replica.state));
+    metrics_
+        .gauge("bookstored_replica_lag",
+               "Versions by which its last heartbeat was behind the newest of its group.",
+               {{"replica", name}})
+        .Set(static_cast<double>(lag));
+    if (base::log::enabled(base::log::Level::debug))
+        base::log::debug("heartbeat", {{"replica", name},
+                                       {"state", to_string(replica.state)},
+                                       {"version", replica.last.version},
+                                       {"lag", lag},
+                                       {"ms", replica.last.round_trip}});
+}
+
+void ReplicaSelector::chosen(Role role, unsigned replica) {
+    prometheus::Counter*& requests = requests_[{role, replica}];
+    if (requests == nullptr)
+        requests = &metrics_.counter("bookstored_replica_requests_total",
+                                     "Reads, purchases and other calls that this frontend has sent there.",
+                                     {{"replica", process_name(role, replica)}});
+    requests->Increment();
+}
 
 std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned> avoided) {
     const auto now = scheduler_.now();
@@ -129,6 +173,7 @@ std::optional<ReplicaAttempts::Attempt> ReplicaAttempts::try_next(std::optional<
     const auto replica = preferred && is_first ? preferred : selector_.next(role_, last_failed_);
     if (!replica) return std::nullopt;
     ++asked_;
+    selector_.chosen(role_, *replica);
     // One round trip for the call, and one for the invalidation that a write sends to this frontend.
     const base::TimePoint usual = retry_.attempt_deadline(now + 2 * selector_.round_trip(role_, *replica));
     const base::TimePoint deadline = std::clamp(now + too_short_, usual, retry_.deadline());

@@ -3,6 +3,7 @@
 /// Load balancing and fail-over between the replicas of a role.
 #include <array>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -31,6 +32,8 @@ public:
 
     /// The next replica, preferably not `avoided`, not ejected and not slow. Without `avoided`, a near one.
     std::optional<unsigned> next(cluster::Role role, std::optional<unsigned> avoided);
+    /// Counts a request that goes to `replica`.
+    void chosen(cluster::Role role, unsigned replica);
     void answered(cluster::Role role, unsigned replica) {
         Ejection& ejected = ejection(role, replica);
         if (ejected.length > base::Duration::zero())
@@ -63,6 +66,8 @@ public:
     base::LimitGauges limits;
 
 private:
+    /// Shows the result of a heartbeat in the metrics and in the debug log.
+    void show(const cluster::ReplicaView& replica);
     /// Another replica that is up has answered its last heartbeat much sooner.
     bool is_slow(cluster::Role role, unsigned replica) const;
     /// Another replica that may be asked is clearly nearer.
@@ -79,8 +84,10 @@ private:
 
     const cluster::Config& config_;
     base::Scheduler& scheduler_;
+    base::Metrics& metrics_;
     cluster::HealthMonitor& monitor_;
     std::array<std::vector<Ejection>, 3> ejections_; ///< by role and id
+    std::map<std::pair<cluster::Role, unsigned>, prometheus::Counter*> requests_;
 };
 
 /// Budget of all requests of a kind: every request in flight may be repeated once when a replica dies, and
