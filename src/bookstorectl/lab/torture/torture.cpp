@@ -284,11 +284,14 @@ public:
           plan_(parse_plan(context.options, context.random.next())),
           history_out_(open_output(context.options, "history")),
           report_out_(open_output(context.options, "report")),
+          requests_out_(open_output(context.options, "requests")),
           recorder_(context.scheduler),
           load_{context, recorder_, "torture-" + context.random.uuid().substr(0, 8), {}},
           checkouts_(load_),
           client_tasks_(context.loop.get_executor()),
-          fault_tasks_(context.loop.get_executor()) {}
+          fault_tasks_(context.loop.get_executor()) {
+        if (requests_out_.is_open()) load_.requests = &requests_out_;
+    }
 
     awaitable<int> run() {
         std::vector<Target> targets;
@@ -418,6 +421,7 @@ private:
         std::ranges::stable_sort(history, {}, &verify::Operation::call);
         if (history_out_.is_open()) verify::write(history_out_, history);
         check_written(history_out_, "history");
+        check_written(requests_out_, "requests");
         const verify::Report report = verify::check(history);
         if (report_out_.is_open()) report_out_ << verify::draw(history, report);
         check_written(report_out_, "report");
@@ -436,7 +440,7 @@ private:
 
     Context& context_;
     TorturePlan plan_;
-    std::ofstream history_out_, report_out_;
+    std::ofstream history_out_, report_out_, requests_out_;
     std::string write_errors_;
     Recorder recorder_;
     Load load_;
@@ -475,6 +479,8 @@ constexpr CommandOption torture_options[] = {
     {"all-at-once", "", "Sometimes kills every process at the same time."},
     {"fault-interval", "SECONDS", "Mean time between two faults of one group: 2."},
     {"history", "FILE", "Writes what clients saw, for check-history."},
+    {"requests", "FILE",
+     "Writes a line for each request: start and end in ns,\nmethod, and answered, refused or unknown."},
     {"report", "FILE.svg", "Draws the first violation, or writes that there is none."},
     {"wait", "SECONDS", "For a quiet moment to audit in, at most: 30."},
     {"secret-file", "FILE", "The cluster's credential, when it has one."},

@@ -1,6 +1,7 @@
 #include "bookstorectl/lab/torture/torture_clients.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "bookstorectl/replicas.hpp"
@@ -163,9 +164,14 @@ awaitable<Attempt> Load::send(std::size_t frontend, base::Random& rng, http::Cli
     const base::TimePoint deadline = context.scheduler.now() + timeouts[rng.below(std::size(timeouts))];
     Attempt attempt;
     attempt.call = recorder.now();
+    const http::Verb verb = request.verb;
     auto answer = co_await context.http.send(endpoint, std::move(request), deadline);
     attempt.oldest_allowed = recorder.oldest_allowed(endpoint, attempt.call);
     attempt.outcome = classify(answer, Repeat::if_refused);
+    constexpr std::array outcomes{"answered", "refused", "unknown"};
+    if (requests != nullptr)
+        *requests << attempt.call << ' ' << recorder.now() << ' ' << to_string(verb) << ' '
+                  << outcomes.at(static_cast<std::size_t>(attempt.outcome)) << '\n';
     if (answer) attempt.response = std::move(*answer);
     co_return attempt;
 }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <exception>
 #include <limits>
+#include <ostream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -108,6 +109,8 @@ struct Load {
     std::vector<verify::Item> items; ///< added for this run, in order
     bool stopped = false;            ///< no new operation begins
     base::TimePoint resolve_until{}; ///< after the stop, clients find out unknown outcomes until then
+
+    std::ostream* requests = nullptr; ///< gets a line for each attempt
 
     /// One attempt with a random time-out. `frontend`: an index, modulo their number.
     boost::asio::awaitable<Attempt> send(std::size_t frontend, base::Random& rng,
