@@ -49,7 +49,7 @@ std::map<std::string, std::string> exempt_routes() {
         for (const char* route : {" POST /v1/backup", " DELETE /v1/backup/{backup}", " POST /v1/backup-begun",
                                   " POST /v1/backup-stored", " POST /v1/backup-reports/{report}"})
             routes[role + route] = "changes only one replica's files about backups";
-        for (const char* route : {" POST /v1/members", " DELETE /v1/members/{node}"})
+        for (const char* route : {" POST /v1/members", " DELETE /v1/members/{node}", " POST /v1/leadership"})
             routes[role + route] = "changes a group's members, not its data; the Raft simulator does that";
         routes[role + " POST /v1/notice"] = "only tells an empty replica that its group exists";
     }

@@ -19,6 +19,7 @@ OPEN = ('public', 'internal')      # to everybody; internal ones only on the clu
 IN_A_GROUP = {
     'GET /v1/members': 'cluster',
     'POST /v1/members': 'cluster',
+    'POST /v1/leadership': 'cluster',
     'DELETE /v1/members/{node}': 'cluster',
     'POST /v1/notice': 'internal',
     'POST /v1/backup': 'cluster',
@@ -177,7 +178,8 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/sign-ins/preview': {'code': 'a'}, 'POST /v1/sign-in-links': {'email': 'a@books.example'},
           'POST /v1/images': b'\xff\xd8\xff', 'POST /v1/page-previews': {'markdown': 'A'},
           'PUT /v1/pages/{name}': {'title': 'A', 'markdown': 'A'}, 'POST /v1/settings/sample-quote': {'notice': 'A'},
-          'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
+          'POST /v1/members': {'slot': 0}, 'POST /v1/leadership': {'slot': 9},
+          'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
@@ -192,7 +194,8 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403], 'POST /v1/sign-ins/preview': [403],
-             'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
+             'POST /v1/members': [409], 'POST /v1/leadership': [409, 503],
+             ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              'POST /v1/orders/{number}/tax-class': [400],
              'GET /v1/supplier-returns/{number}': [404], 'GET /v1/supplier-returns/{number}/slip': [404],
              'POST /v1/book-lookups': [501], 'POST /v1/order-payments': [404], 'GET /v1/orders/{number}/statement': [409],
