@@ -289,14 +289,18 @@ listens() {
     [ -n "$sockets" ] && readlink "/proc/$pid/fd/"* 2>/dev/null | grep -qxF "$sockets"
 }
 
-# serves NAME: whether that process can serve. If not, `reason` says why.
+# what_is_missing CONFIG: the reasons why that shop is not whole, a line each; nothing if it is.
+what_is_missing() {
+    ! _shown=$("$bin/bookstorectl" --config="$1" --timeout=1 status 2>&1) || return 0
+    printf '%s\n' "$_shown" | sed -n '/^The shop is not whole:$/,$s/^  //p' | grep . || printf '%s\n' "status fails: $_shown"
+}
+
+# serves NAME: whether that process serves and votes. If not, `reason` says why.
 serves() {
-    _where=$(address "${1%-*}" "${1##*-}") reason='it does not listen yet'
-    listens "$1" "$_where" || return 1
-    ! _answer=$(curl -s --fail-with-body --max-time 1 "http://$_where/readyz") || return 0
-    reason=$(printf '%s\n' "$_answer" | sed -n 's/.*"detail": *"\(.*\)".*/\1/p')
-    reason=${reason:-it does not answer}
-    return 1
+    reason='it does not listen yet'
+    listens "$1" "$(address "${1%-*}" "${1##*-}")" || return 1
+    reason=$(what_is_missing "$run/cluster.conf" | sed -n "s/^$1 is not ready: //p; s/^$1 /it /p; /^the \|^status fails/p" | head -n 1)
+    [ -z "$reason" ]
 }
 
 # go_on_waiting NAME REASON: one pause of a wait since $_began. After 2 s it tells each new reason, and in the end it fails.
@@ -310,7 +314,7 @@ go_on_waiting() {
     sleep 0.1
 }
 
-# wait_ready NAME...: until these processes can serve. Fails as soon as one of them ends, with the end of its log.
+# wait_ready NAME...: until these processes serve and vote. Fails as soon as one of them ends, with the end of its log.
 wait_ready() {
     _began=$(date +%s) _told=''
     for name; do

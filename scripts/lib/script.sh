@@ -31,7 +31,7 @@ usage() {
 }
 
 need_programs() {
-    [ -x "$bin/bookstored" ] || fail "the programs are not built; run: scripts/build dev bookstored bookstorectl"
+    { [ -x "$bin/bookstored" ] && [ -x "$bin/bookstorectl" ]; } || fail "the programs are not built; run: scripts/build dev bookstored bookstorectl"
 }
 
 # need_version NAME WANTED FOUND

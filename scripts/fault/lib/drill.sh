@@ -3,13 +3,13 @@
 #
 #     . "$(dirname "$0")/lib/drill.sh"
 #     begin 'What happens'              clients start to buy, to read and to check out; no-key as a second word: without keys
-#     crash catalog-1                   one of the actions in hosts.sh
+#     step kill catalog-1               one of the steps in steps.sh
 #     clients_go_on 20                  until 20 more purchases were answered, and checkouts have gone on
-#     up catalog-1
-#     whole_again                       until every process is ready and every frontend sees all of them
+#     step restart catalog-1
+#     whole_again                       until every process serves and votes
 #     finish                            ends the clients, audits, prints what they saw, exits
 #
-# Exit status: 0 every promise was kept; 1 one was broken, or the cluster did not become whole in time; 3 not
+# Exit status: 0 every promise was kept; 1 one was broken, a step has failed, or the cluster did not become whole in time; 3 not
 # conclusive; 77 skipped, because this host lacks something that the drill needs.
 # A drill that fails keeps a folder with the logs, the clients' answers and the data, and names it.
 #
@@ -23,6 +23,7 @@
 #   FAULT_SECRET_FILE, FAULT_ADMIN_SECRET_FILE   the secrets, if the shop has any
 #   FAULT_TABLE=FILE      adds the drill's line of the table of scripts/fault/all to it
 
+set -eu
 # A drill may lie anywhere. bash names the file that it reads, and sh keeps it open.
 # shellcheck disable=SC3028
 SHOP_TOP=${SHOP_TOP:-$({ readlink -f "${BASH_SOURCE:-/}" /proc/$$/fd/* || true; } | sed -n 's|/scripts/fault/lib/drill\.sh$||p')}
@@ -37,6 +38,8 @@ for argument; do
 done
 # shellcheck source=scripts/fault/lib/hosts.sh
 . "$SHOP_TOP/scripts/fault/lib/hosts.sh"
+# shellcheck source=scripts/fault/lib/steps.sh
+. "$SHOP_TOP/scripts/fault/lib/steps.sh"
 
 item=${FAULT_ITEM:-1}
 bound=${FAULT_BOUND:-60}
@@ -55,6 +58,12 @@ now_ms() {
 say() {
     echo "$drill: $*"
     [ -z "${work:-}" ] || echo "$(($(now_ms) / 10)) $*" >>"$work/steps"
+}
+
+# fail WORDS: ends the drill, and names its step.
+fail() {
+    echo "$drill: ${failed_step:+$failed_step: }$*" >&2
+    exit 1
 }
 
 skip() {
@@ -106,7 +115,7 @@ prepare() {
     [ -z "$secret" ] || write_header "$secret" cluster
     [ -z "$admin_secret" ] || write_header "$admin_secret" administrator
     say "$1"
-    wait_whole "$bound" || fail "the cluster is not whole to begin with: $(what_is_missing)"
+    wait_whole "$bound" || fail "the cluster is not whole to begin with: $(what_is_missing "$config")"
     stock_before=$(stock)
     [ -n "$stock_before" ] || fail "cannot read book $item at a frontend"
     if [ "$stock_before" -lt $stock_needed ]; then
@@ -134,7 +143,7 @@ begin() {
 # start_checkouts: orders cause mail, so real hosts get them only on request.
 start_checkouts() {
     _customers=0
-    if [ "$hosts" = local ] && curl -fs --max-time "$bound" "http://$(a_frontend)/v1/shop" | grep -q '"payments":\["'; then _customers=2; fi
+    if [ "$hosts" != ssh ] && curl -fs --max-time "$bound" "http://$(a_frontend)/v1/shop" | grep -q '"payments":\["'; then _customers=2; fi
     _customers=${FAULT_CHECKOUTS:-$_customers}
     [ "$_customers" != 0 ] || return 0
     : >"$work/checkouts"
@@ -193,7 +202,11 @@ leave() {
     if [ $_status -eq 0 ] && [ -n "$lacks_result" ]; then
         say 'COULD NOT TELL: the drill has ended without finish'
         _status=3
+    elif [ $_status -ne 77 ] && [ $_status -ne 130 ] && [ -n "$lacks_result" ]; then
+        say "FAILED: ${failed_step:-a command of the drill} has failed; its error is above"
+        _status=1
     fi
+    for _cause in heal $(members); do (mend_cuts "$_cause"); done
     case $_status in 0) _keeps=${FAULT_KEEP:-} ;; 77) _keeps='' ;; *) _keeps=yes ;; esac
     ! type close_shop >/dev/null 2>&1 || close_shop
     [ -z "$_keeps" ] || save_shop "$work/shop"
@@ -238,19 +251,10 @@ wait_for_words() {
     done
 }
 
-# let_lead NAME: restarts the leader of its group until NAME leads. Of several that could take over, the first does:
-# so as many of the others as the group can spare are stopped before.
+# let_lead NAME: hands the leadership of its group to it.
 let_lead() {
-    for _try in 1 2 3 4 5 6; do
-        _leads=$(wait_leader "${1%-*}")
-        [ "$_leads" != "$1" ] || return 0
-        _spare=$((($(members "${1%-*}" | wc -l) - 1) / 2))
-        _stopped="$(members "${1%-*}" | grep -v -x -e "$1" -e "$_leads" | head -n $_spare) $_leads"
-        for one in $_stopped; do quit "$one"; done
-        for one in $_stopped; do up "$one"; done
-        whole_again
-    done
-    promise_broken "$1 does not come to lead"
+    ctl --timeout="$bound" member lead "$1" ${secret:+"--secret-file=$secret"} >/dev/null || fail "$1 does not come to lead"
+    whole_again
 }
 
 # pass SECONDS: lets time pass, for a fault that is itself a length of time.
@@ -258,32 +262,15 @@ pass() {
     sleep "$1"
 }
 
-what_is_missing() {
-    for one in $(members); do
-        ready "$one" || echo "$one is not ready: $(curl -s --max-time 2 "http://$(where "$one")/readyz" 2>/dev/null || echo 'no answer')"
-    done
-    for one in $(members frontend); do
-        ask "$one" /v1/status | tr '{' '\n' | awk -v at="$one" '
-            /"role":"(catalog|order)"/ && !/"state":"up"/ { print at " does not see all up" }
-            /"role":"catalog"/ && /"leader":true/ { leads["catalog"]++ }
-            /"role":"order"/ && /"leader":true/ { leads["order"]++ }
-            END { if (leads["catalog"] != 1 || leads["order"] != 1) print at " does not see a leader of each group" }'
-    done
-}
-
 wait_whole() {
-    _until=$(($(now_ms) + $1 * 1000))
-    while [ -n "$(what_is_missing)" ]; do
-        [ "$(now_ms)" -lt $_until ] || return 1
-        sleep 0.05
-    done
+    ctl status --wait="$1" >/dev/null 2>&1
 }
 
 # whole_again: after a repair, until the cluster is whole; the longest of a drill counts.
 whole_again() {
     _repaired=$(now_ms)
     if ! wait_whole "$bound"; then
-        promise_broken "not whole again within $bound s: $(what_is_missing | tr '\n' ';')"
+        promise_broken "not whole again within $bound s: $(what_is_missing "$config" | tr '\n' ';')"
         return 0
     fi
     _took=$(($(now_ms) - _repaired))

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154,SC2034  # run and bin are from scripts/lib/cluster.sh; drill.sh uses the secrets
-# How the drills reach a process of the cluster: on this host (scripts/run-local), or as systemd units through ssh.
+# How the drills reach a process of the cluster: on this host (scripts/run-local), as systemd units through ssh, or in
+# the lab (lab.sh). steps.sh builds the steps of a drill from these parts.
 #
-# A process is named as its unit is: catalog-0, order-1, frontend-0. Everything that differs between the two kinds
+# A process is named as its unit is: catalog-0, order-1, frontend-0. Everything that differs between the kinds
 # of cluster is in this file, so that each drill is written once. All variables of a shell are global: the library's
 # own begin with _, or are set in a $( ) only.
 #
@@ -20,6 +21,7 @@ admin_secret=${FAULT_ADMIN_SECRET_FILE:-}
 case $hosts in
 local) config=$run/cluster.conf data=$run ;;
 ssh) config=${FAULT_CONFIG:-/etc/bookstored/bookstored.conf} data=${FAULT_DATA:-/var/lib/bookstored} ;;
+lab) config=/dev/null && type lab_command >/dev/null 2>&1 || usage 'a drill in the lab sources lab.sh' ;;
 *) usage "FAULT_HOSTS must be local or ssh" ;;
 esac
 
@@ -44,7 +46,7 @@ host_of() {
 
 # on NAME COMMAND [FILE]: runs a line of shell where that process lives, with a file of this host as its input.
 on() {
-    if [ "$hosts" = local ]; then
+    if [ "$hosts" != ssh ]; then
         sh -c "$2" <"${3:-/dev/null}"
     else
         # shellcheck disable=SC2086  # a command and its options
@@ -82,59 +84,117 @@ save_shop() {
     cp "$config" "$1/cluster.conf"
 }
 
+# process_of NAME: its pid, and runs or paused. Nothing if it is down.
+process_of() {
+    case $hosts in
+    local) cat "/proc/$(pid_of "$1" | grep . || echo none)/stat" 2>/dev/null || true ;;
+    ssh) on "$1" "cat /proc/\$(systemctl show --value -p MainPID bookstored@$1)/stat 2>/dev/null || true" ;;
+    lab) grep -lszxF -e "--data-dir=$data/$1" /proc/[0-9]*/cmdline | sed 's/cmdline$/stat/' | xargs -r cat 2>/dev/null || true ;;
+    esac | awk '$3 !~ /[ZX]/ { print $1, $3 ~ /[Tt]/ ? "paused" : "runs" }'
+}
+
+# condition_of NAME: runs, paused or down.
+condition_of() {
+    process_of "$1" | cut -d' ' -f2 | grep . || echo down
+}
+
+# comes_true COMPLAINT COMMAND...: ends the drill unless the command succeeds soon.
+comes_true() {
+    _complaint=$1 _by=$(($(now_ms) + bound * 1000))
+    shift
+    until "$@"; do
+        [ "$(now_ms)" -lt $_by ] || fail "$_complaint"
+        sleep 0.02
+    done
+}
+
+is_in_condition() {
+    [ "$(condition_of "$1")" = "$2" ]
+}
+
+# choose NAME [CONDITION...]: sets `chosen` to that process. catalog-leader and order-leader mean the present leader. With
+# conditions, they first mean the latest process that was chosen by that name, and is in one of them.
+former_leaders=''
+choose() {
+    chosen=${1:-}
+    case $chosen in
+    catalog-leader | order-leader) ;;
+    *)
+        members | grep -q -x -F -e "$chosen" || fail "'$chosen' is no process; allowed are $(members | xargs), catalog-leader and order-leader"
+        return 0
+        ;;
+    esac
+    for _former in $former_leaders; do
+        [ "${_former%-*}" = "${1%-*}" ] && [ $# -gt 1 ] || continue
+        _condition=$(condition_of "$_former")
+        ! is_disturbed "$_former" || _condition=disturbed
+        case " $* " in *" $_condition "*) chosen=$_former && return 0 ;; esac
+    done
+    chosen=$(wait_leader "${1%-*}")
+    former_leaders="$chosen $former_leaders"
+}
+
+# signal_to SIGNAL NAME
 signal_to() {
-    if [ "$hosts" = local ]; then
-        _pid=$(pid_of "$2")
-        [ -n "$_pid" ] || fail "$2 is not running"
-        kill -s "$1" "$_pid"
-    else
-        on "$2" "systemctl kill -s $1 bookstored@$2"
-    fi
+    if [ "$1" = CONT ]; then choose "${2:-}" paused; else choose "${2:-}"; fi
+    [ "$(condition_of "$chosen")" != down ] || fail "$chosen is not running"
+    case $hosts/$1 in
+    local/*) kill -s "$1" "$(pid_of "$chosen")" ;;
+    ssh/*) on "$chosen" "systemctl kill -s $1 bookstored@$chosen" ;;
+    lab/KILL) lab_command kill "$chosen" ;;
+    lab/STOP) lab_command pause "$chosen" ;;
+    lab/CONT) lab_command resume "$chosen" ;;
+    *) fail "the lab cannot send the signal $1" ;;
+    esac || fail "cannot send the signal $1 to $chosen"
+    case $1 in
+    STOP) comes_true "$chosen is not paused after SIGSTOP" is_in_condition "$chosen" paused ;;
+    CONT) comes_true "$chosen does not run after SIGCONT" is_in_condition "$chosen" runs ;;
+    esac
 }
 
 # crash NAME: kill -9, and it stays down.
 crash() {
-    signal_to KILL "$1"
-    wait_down "$1"
+    signal_to KILL "${1:-}"
+    wait_down "$chosen"
 }
 
 # wait_down NAME: until it has died of a signal. systemd would start it again after a second: so it is told not to.
 wait_down() {
-    if [ "$hosts" = local ]; then
-        wait_gone "$1" "$timeout" || fail "$1 is still there $timeout s after kill -9"
-    else
-        on "$1" "systemctl stop bookstored@$1"
-    fi
+    case $hosts in
+    local) wait_gone "$1" "$timeout" || fail "$1 is still there $timeout s after its signal" ;;
+    ssh) on "$1" "systemctl stop bookstored@$1" || fail "cannot stop the unit of $1" ;;
+    esac
+    comes_true "$1 is still there after its signal" is_in_condition "$1" down
 }
 
 # quit NAME: SIGTERM if it runs, and waits until it has gone. systemd does not try to start it any more.
 quit() {
-    if [ "$hosts" = local ]; then
-        [ -z "$(pid_of "$1")" ] || signal_to TERM "$1"
-        wait_gone "$1" "$timeout" || fail "$1 is still there $timeout s after SIGTERM"
-    else
-        on "$1" "systemctl stop bookstored@$1"
-    fi
+    choose "${1:-}"
+    [ "$hosts" = ssh ] || [ "$(condition_of "$chosen")" = down ] || signal_to TERM "$chosen"
+    wait_down "$chosen"
 }
 
 # ended NAME: whether it has ended by itself; systemd would be about to try it again.
 ended() {
-    if [ "$hosts" = local ]; then [ -z "$(pid_of "$1")" ]; else on "$1" "! systemctl -q is-active bookstored@$1"; fi
+    if [ "$hosts" = ssh ]; then on "$1" "! systemctl -q is-active bookstored@$1"; else is_in_condition "$1" down; fi
 }
 
 # up NAME: starts it again with what data it has. Does not wait.
 up() {
-    if [ "$hosts" = local ]; then
-        (hold "$1"; start "${1%-*}" "${1##*-}")
-    else
-        on "$1" "systemctl reset-failed bookstored@$1 2>/dev/null; systemctl start --no-block bookstored@$1"
-    fi
+    choose "${1:-}" down
+    case $hosts in
+    local) (hold "$chosen" && start "${chosen%-*}" "${chosen##*-}") ;;
+    ssh) on "$chosen" "systemctl reset-failed bookstored@$chosen 2>/dev/null; systemctl start --no-block bookstored@$chosen" ;;
+    lab) lab_command restart "$chosen" ;;
+    esac || fail "cannot start $chosen"
 }
 
 # up_with NAME VARIABLE=VALUE...: starts it once with these variables in its environment.
 up_with() {
-    _name=$1
+    choose "${1:-}" down
+    _name=$chosen
     shift
+    [ "$hosts" != lab ] || fail 'the lab cannot start a process with variables'
     if [ "$hosts" = local ]; then
         # shellcheck disable=SC2163  # assignments
         (export "$@" && up "$_name")
@@ -147,8 +207,15 @@ up_with() {
 
 # wipe NAME: empties the data directory of a process that does not run; through a symbolic link, too.
 wipe() {
-    _data=$(quoted "$(data_of "$1")")
-    on "$1" "test -f $_data/lock && find $_data/ -mindepth 1 -delete" || fail "$_data is no data directory"
+    choose "${1:-}" down
+    is_in_condition "$chosen" down || fail "$chosen still runs, so its disk cannot be emptied"
+    _data=$(quoted "$(data_of "$chosen")")
+    if [ "$hosts" = lab ]; then
+        lab_command wipe "$chosen"
+    else
+        on "$chosen" "test -f $_data/lock && find $_data/ -mindepth 1 -delete" || fail "$_data is no data directory"
+    fi
+    comes_true "$chosen still has its data" on "$chosen" "test ! -e $_data/lock"
 }
 
 # ask NAME TARGET [CURL_OPTION...]: what the process answers to another one of the cluster; fails unless it is 2xx.
@@ -195,27 +262,66 @@ ready() {
     ask "$1" /readyz -o /dev/null
 }
 
-# cut_link NAME OTHER: what is sent from NAME's host does not arrive at OTHER's, without an error, until mend_link NAME OTHER.
+# call_between NAME OTHER [CURL_OPTION...]: calls OTHER from where NAME lives, and ends with curl's status.
+call_between() {
+    _from=$1 _to=$2 _address=$(where "$2")
+    shift 2
+    # The lab has a relay for each direction.
+    [ "$hosts" != lab ] || _address=127.0.$(members | grep -n -x -e "$_from" | cut -d: -f1).$(members | grep -n -x -e "$_to" | cut -d: -f1):${_address##*:}
+    _call="curl -s --noproxy '*' -o /dev/null $* http://$_address/healthz"
+    [ "$hosts" != local ] || _call="nsenter --net=$(cat "$run/$_from/netns") $_call"
+    on "$_from" "$_call"
+}
+
+# is_cut NAME OTHER: a call is not answered, or cannot connect.
+is_cut() {
+    _status=0
+    call_between "$1" "$2" --max-time 0.3 || _status=$?
+    [ $_status -eq 28 ] || [ $_status -eq 7 ]
+}
+
+# have_link NAME OTHER: there is a network between them that can be cut.
+have_link() {
+    [ "$1" != "$2" ] && { [ "$hosts" = lab ] || [ "$(host_of "$1")" != "$(host_of "$2")" ]; }
+}
+
+# drop_packets NAME OTHER: what is sent from NAME's host does not arrive at OTHER's, without an error, until mend_link NAME OTHER.
 # Here each must live in a network namespace of its own (lib/hosts-here). On real hosts the rule ends after five minutes, even
 # if this script is killed.
-cut_link() {
-    if [ "$hosts" = local ]; then
+drop_packets() {
+    case $hosts in
+    local)
+        [ -f "$run/$1/netns" ] || fail "$1 has no network of its own, so its links cannot be cut; use the lab, or scripts/fault/lib/hosts-here"
         nsenter --net="$(cat "$run/$1/netns")" ip neighbour replace "$(host_of "$2")" lladdr 02:00:00:00:00:fe nud permanent dev eth0
-    elif [ "$(host_of "$1")" != "$(host_of "$2")" ]; then
+        ;;
+    ssh)
         on "$1" "nft 'table ip $(table_for "$2") {
             set others { type ipv4_addr; timeout 5m; elements = { $(host_of "$2") }; }
             chain output { type filter hook output priority 0; ip daddr @others drop; }
         }'"
-    fi
+        ;;
+    lab) fail 'the lab cuts a link only in both directions: step cut NAME NAME' ;;
+    esac || fail "cannot cut the link from $1 to $2"
+}
+
+# cut_link NAME OTHER: the same, with checks.
+cut_link() {
+    choose "${1:-}" && _one=$chosen
+    choose "${2:-}"
+    have_link "$_one" "$chosen" || fail "$_one and $chosen share a host, so no link between them can be cut; the lab can do that"
+    drop_packets "$_one" "$chosen"
+    is_cut "$_one" "$chosen" || fail "$_one still reaches $chosen after the cut"
 }
 
 # Several processes may share the other host: removing the rules again is no error.
 mend_link() {
-    if [ "$hosts" = local ]; then
-        nsenter --net="$(cat "$run/$1/netns")" ip neighbour del "$(host_of "$2")" dev eth0
-    elif [ "$(host_of "$1")" != "$(host_of "$2")" ]; then
-        on "$1" "nft 'add table ip $(table_for "$2"); delete table ip $(table_for "$2")'"
-    fi
+    choose "${1:-}" runs && _one=$chosen
+    choose "${2:-}" runs
+    case $hosts in
+    local) nsenter --net="$(cat "$run/$_one/netns")" ip neighbour flush to "$(host_of "$chosen")" nud permanent dev eth0 ;;
+    ssh) on "$_one" "nft 'add table ip $(table_for "$chosen"); delete table ip $(table_for "$chosen")'" ;;
+    lab) fail 'the lab mends all links at once: step heal' ;;
+    esac || fail "cannot mend the link from $_one to $chosen"
 }
 
 table_for() {

@@ -4,7 +4,7 @@
 #     . CHECKOUT/scripts/fault/lib/lab.sh
 #     open_lab 2+2+1                 catalogs + orders + frontends
 #     begin 'What happens'           and the other parts of drill.sh
-#     lab kill catalog-leader        any fault or repair of the lab, instead of the actions in hosts.sh
+#     step kill catalog-leader       any of steps.sh
 #     finish
 #
 #   FAULT_PORT=N    of the lab's page; the processes use the next ones      (free ones)
@@ -13,8 +13,18 @@ set -eu
 # A drill may lie anywhere. bash names the file that it reads, and sh keeps it open.
 # shellcheck disable=SC3028
 SHOP_TOP=${SHOP_TOP:-$({ readlink -f "${BASH_SOURCE:-/}" /proc/$$/fd/* || true; } | sed -n 's|/scripts/fault/lib/lab\.sh$||p')}
-export FAULT_HOSTS=local FAULT_LOSE="${FAULT_LOSE:-10}"
+export FAULT_HOSTS=lab FAULT_LOSE="${FAULT_LOSE:-10}"
 unset FAULT_SECRET_FILE FAULT_ADMIN_SECRET_FILE
+
+# lab_command WORD...: leaves the lab's answer in $_said.
+lab_command() {
+    _until=$(($(now_ms) + bound * 1000))
+    until _said=$("$bin/bookstorectl" demo --port="$lab_port" "$@" 2>&1); do
+        case $_said in *'try again'*) [ "$(now_ms)" -gt $_until ] || { sleep 0.05 && continue; } ;; esac
+        fail "lab $*: $_said"
+    done
+}
+
 # shellcheck source=scripts/fault/lib/drill.sh
 . "$SHOP_TOP/scripts/fault/lib/drill.sh"
 
@@ -60,26 +70,26 @@ open_lab() {
             fail "the lab does not start: $(cut -d' ' -f2- "$work/log" | tail -n 3)"
         fi
     done
-    config=$work/cluster.conf
+    config=$work/cluster.conf data=$(echo "$work"/bookstored-demo.*)
     # The frontends have the ports after the page's, then the order servers, then the catalog servers.
     echo "${1:-2+2+1}" | awk -F+ -v port="$lab_port" '{
         split("catalog order frontend", roles, " ")
         for (role = 3; role > 0; role--) for (i = 0; i < $role; i++) printf "[%s]\nreplica = 127.0.0.1:%d\n", roles[role], ++port
     }' >"$config"
-    lab stop customers >/dev/null # the drill has its own, and counts their copies
+    lab_command stop customers # the drill has its own, and counts their copies
     say "the lab is at http://127.0.0.1:$lab_port/"
 }
 
-# lab WORD...: a command of the lab. It waits for a leader if the words name one.
+# lab WORD...: a step, or any other command of the lab, such as `lab stock 5`.
 lab() {
     need_hosts
     case ${1:-} in add | retire) fail "a drill keeps its processes, so it cannot $1 one" ;; '') fail 'lab needs a command' ;; esac
-    _until=$(($(now_ms) + bound * 1000))
-    until _said=$("$bin/bookstorectl" demo --port="$lab_port" "$@" 2>&1); do
-        case $_said in *'try again'*) [ "$(now_ms)" -gt $_until ] || { sleep 0.05 && continue; } ;; esac
-        fail "lab $*: $_said"
-    done
-    say "$_said"
+    if [ "$*" != 'stop customers' ] && echo " $step_words " | grep -q -F -e " $1 "; then
+        step "$@"
+    else
+        lab_command "$@"
+        say "$_said"
+    fi
 }
 
 log_of() {

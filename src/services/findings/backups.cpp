@@ -37,9 +37,12 @@ void check_last_backup(const Facts& facts, Check& check) {
                                    : "bookstorectl backup FILE now; journalctl -u bookstored-backup says why "
                                      "the daily one is missing";
     check.summary = "the last backup was made on " + date(last);
-    if (last == 0 && is_sample_shop(facts))
-        check.summary = "none; this is a sample shop, and a real one needs " + remedy;
-    else if (last == 0)
+    if (last == 0 && is_sample_shop(facts)) {
+        check.summary = "none yet";
+        check.hint = "this looks like a sample shop; a real one needs " + remedy;
+        return;
+    }
+    if (last == 0)
         check.warning("backup-missing", "shop", "no replica knows of a backup", remedy);
     else if (facts.now - last >= backup_age_max)
         check.warning("backup-old", "shop", check.summary, remedy);
