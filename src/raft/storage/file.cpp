@@ -4,11 +4,13 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <optional>
 #include <stdexcept>
 #include <system_error>
+#include <thread>
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -20,6 +22,7 @@ namespace bookstore::storage {
 namespace {
 
 constexpr const char* lock_name = "lock";
+constexpr std::chrono::seconds lock_wait_max{3};
 constexpr std::uint64_t sync_step_bytes = 512u << 10;
 constexpr off_t removal_step_bytes_min = 4u << 20;
 constexpr off_t removal_steps_max = 2'048; ///< a stopping process waits for the removal
@@ -247,9 +250,14 @@ DataDirectory::DataDirectory(std::filesystem::path path) : path_(std::move(path)
     lock_ = ::open((path_ / lock_name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock_ < 0) refuse(path_, std::string("not writable: ") + std::strerror(errno));
     try {
-        if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
-            if (errno == EWOULDBLOCK) refuse(path_, "used by " + lock_holder(lock_));
-            refuse(path_, std::string("cannot be locked: ") + std::strerror(errno));
+        const auto deadline = std::chrono::steady_clock::now() + lock_wait_max;
+        while (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
+            if (errno != EWOULDBLOCK) refuse(path_, std::string("cannot be locked: ") + std::strerror(errno));
+            const std::string holder = lock_holder(lock_);
+            if (holder == "process " + std::to_string(::getpid()) ||
+                std::chrono::steady_clock::now() >= deadline)
+                refuse(path_, "used by " + holder);
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
         }
         write_own_pid(lock_);
     } catch (...) {

@@ -107,10 +107,10 @@ TEST_CASE("a second process is refused and learns which one has the lock", "[sto
                           Contains("used by process " + std::to_string(holder.pid())));
 }
 
-TEST_CASE("the lock ends with its process, also with a killed one", "[storage][directory]") {
+TEST_CASE("the next process waits for the lock of one that was just killed", "[storage][directory]") {
     const TemporaryFolder folder;
-    Holder holder(folder.path());
-    holder.end(SIGKILL);
+    const Holder holder(folder.path());
+    ::kill(holder.pid(), SIGKILL);
     const DataDirectory directory(folder.path());
     CHECK(read_file(folder.path() / "lock") == std::to_string(::getpid()) + "\n");
 }

@@ -121,7 +121,8 @@ void write_currency(const std::filesystem::path& folder, const std::string& code
 class DataDirectory {
 public:
     /// Creates the directory (0700) if it is missing. Throws std::runtime_error that names it and the reason:
-    /// not a folder, not writable, used by process N.
+    /// not a folder, not writable, used by process N. Blocks for up to 3 s while another process has the
+    /// lock, because a killed one keeps it for a moment.
     explicit DataDirectory(std::filesystem::path path);
     ~DataDirectory();
     DataDirectory(const DataDirectory&) = delete;
