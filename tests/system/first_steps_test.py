@@ -19,6 +19,15 @@ said catalog 'missing="bookstored --role=order"'
 said frontend 'all three roles'
 curl -fs --retry 30 --retry-delay 1 -X POST 'http://127.0.0.1:3213/buy?item=2' -H 'Idempotency-Key: first'
 """
+# The order server's port is the only ephemeral port of this network namespace.
+ONE_EPHEMERAL_PORT = """ip link set lo up
+said() { until grep -sE -e "$2" "$1"; do sleep 0.1; done; }
+echo 3212 3212 >/proc/sys/net/ipv4/ip_local_port_range
+"$0" --role=catalog 2>catalog &
+said catalog 'cannot reach peer.*:3212'
+"$0" --role=order 2>order &
+said order 'listening|in use'
+"""
 
 
 def run(*command, **more):
@@ -27,16 +36,25 @@ def run(*command, **more):
 
 
 class Roles(unittest.TestCase):
-    def test_three_commands_are_a_shop(self):
+    def run_apart(self, script):
+        """Returns the script's output and its home folder."""
         apart = ('unshare', '--map-root-user', '--net', '--pid', '--kill-child')     # its ports are fixed
         if not shutil.which('ip') or run(*apart, 'true').returncode != 0:
             self.skipTest('there are no network namespaces here')
         home = odd_folder(self)
-        done = run(*apart, 'sh', '-ec', SAMPLE, BIN / 'bookstored', cwd=home,
+        done = run(*apart, 'sh', '-ec', script, BIN / 'bookstored', cwd=home,
                    env={'HOME': str(home), 'PATH': os.environ['PATH']})
-        self.assertEqual('Bought RPCs for Dummies', done.stdout.strip())
+        return done.stdout, home
+
+    def test_three_commands_are_a_shop(self):
+        said, home = self.run_apart(SAMPLE)
+        self.assertEqual('Bought RPCs for Dummies', said.strip())
         self.assertIn('.local/state/bookstored/order-0', (home / 'order').read_text())
         self.assertTrue((home / '.local/state/bookstored/order-0/order').is_dir())
+
+    def test_a_peer_that_connects_to_itself_leaves_the_port_free(self):
+        said, _ = self.run_apart(ONE_EPHEMERAL_PORT)
+        self.assertRegex(said, r'reason=unreachable\n.*order-0: listening')
 
     def test_a_new_shop_names_the_processes_that_it_waits_for(self):
         shop = self.enterContext(Shop())

@@ -26,17 +26,29 @@ struct Race {
     asio::steady_timer pause; ///< cancelled when an attempt ends
 };
 
+/// The kernel may choose the port of a stopped server of this host as the local port. If that server is the
+/// target, TCP connects the socket to itself.
+bool is_own_peer(const tcp::socket& socket) {
+    error_code ignored;
+    return socket.local_endpoint(ignored) == socket.remote_endpoint(ignored);
+}
+
 void begin_attempt(asio::io_context& loop, const std::shared_ptr<Race>& race, const tcp::endpoint& to) {
     const auto ended = [weak = std::weak_ptr(race), number = race->sockets.size()](error_code failure) {
         const auto running = weak.lock();
         if (!running || running->winner) return;
-        if (failure)
+        if (failure || is_own_peer(running->sockets[number]))
             ++running->failed;
         else
             running->winner = number;
         running->pause.cancel();
     };
-    race->sockets.emplace_back(loop).async_connect(to, ended);
+    tcp::socket& socket = race->sockets.emplace_back(loop);
+    error_code ignored; // async_connect() reports a socket that cannot be opened
+    socket.open(to.protocol(), ignored);
+    // Lets a server listen on the local port during this connection and its TIME_WAIT.
+    socket.set_option(tcp::socket::reuse_address(true), ignored);
+    socket.async_connect(to, ended);
 }
 
 /// Tries the next address when an attempt fails or stays silent for a moment, and returns the first
