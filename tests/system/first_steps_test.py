@@ -125,7 +125,9 @@ class Scripts(LocalShopTest):
                     self.script(file, '--colour', status=2)
 
     def test_reproduce_says_that_programs_are_missing(self):
-        self.assertRegex(self.script('reproduce', f'--bin={self.folder}', status=1), r'\Athere are no programs in')
+        missing = r'\Areproduce: the programs are not built'
+        self.assertRegex(self.script('reproduce', f'--bin={self.folder}', status=1), missing)
+        self.assertRegex(self.script('reproduce', SHOP_BIN=str(self.folder), status=1), missing)
 
 
 class Setup(unittest.TestCase):
