@@ -46,6 +46,19 @@ class LostFiles(unittest.TestCase):
             shop.wait_settled()
             self.assertEqual(order, shop.get('/v1/orders/1').json())
 
+    def test_an_empty_disk_is_not_taken_for_another_configuration(self) -> None:
+        with Shop(settings=QUICK_ELECTIONS) as shop:
+            shop.start()
+            for process in (shop.frontend(), shop['catalog', 1]):
+                before = wait_until(lambda: shop.voters('catalog'))
+                process.kill()
+                shutil.rmtree(process.data)
+                process.start()
+                wait_until(lambda before=before: shop.voters('catalog') not in (None, before), what='the new voter')
+                shop.wait_settled()
+            self.assertEqual([], [line for process in shop.processes.values() for line in process.log_lines()
+                                  if 'compare the configuration' in line])
+
     def test_a_volume_that_is_mounted_late_needs_a_restart(self) -> None:
         with Shop(catalogs=1, orders=1, settings=QUICK_ELECTIONS) as shop:
             shop.start()
