@@ -222,10 +222,13 @@ class Units(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which('systemd-analyze'), 'systemd-analyze is not installed')
     def test_processes_are_confined(self):
-        with tempfile.TemporaryDirectory() as folder:
-            unit = shutil.copy(TOP / 'systemd' / 'bookstored@.service', Path(folder) / 'bookstored@catalog-0.service')
-            done = subprocess.run(['systemd-analyze', 'security', '--offline=yes', '--threshold=15', unit], capture_output=True, text=True)
-            self.assertEqual(0, done.returncode, done.stdout[-2000:] + done.stderr)
+        for file in (TOP / 'systemd').glob('*.service'):
+            tenths = 25 if 'tunnel' in file.name else 15      # the tunnel runs as root
+            with self.subTest(file.name), tempfile.TemporaryDirectory() as folder:
+                unit = shutil.copy(file, Path(folder) / file.name.replace('@', '@catalog-0'))
+                done = subprocess.run(['systemd-analyze', 'security', '--offline=yes', f'--threshold={tenths}', unit],
+                                      capture_output=True, text=True)
+                self.assertEqual(0, done.returncode, done.stdout[-2000:] + done.stderr)
 
     def test_neither_boot_nor_stop_has_the_wrong_order(self):
         """multi-user.target waits for the target, but not for the processes; and the target stops after them."""
