@@ -54,7 +54,11 @@ using Digests = std::map<std::pair<bool, std::uint64_t>, std::map<std::uint64_t,
 /// Of replicas that differ all are reported, because it is unknown which is right.
 Finding compare(const Snapshot& snapshot, const Digests& digests) {
     const ReplicaAddress& replica = snapshot.source.replica();
-    if (!snapshot.part) return {replica.name(), Finding::Result::damaged, snapshot.failure};
+    if (!snapshot.part) {
+        const bool has_failed_on_disk = snapshot.failure.contains("snapshot could not be made");
+        return {replica.name(), has_failed_on_disk ? Finding::Result::damaged : Finding::Result::not_checked,
+                snapshot.failure};
+    }
     const std::string text = "version " + std::to_string(snapshot.part->version) + ", digest of its rows " +
                              roles::json::hex(snapshot.part->digest);
     const auto& at_version = digests.at({replica.catalog(), snapshot.part->version});
@@ -128,7 +132,15 @@ bool names_directory(const std::string& argument) {
 // Output
 
 std::string_view name_of(Finding::Result result) {
-    return std::array{"sound", "noted", "damaged"}.at(static_cast<std::size_t>(result));
+    return std::array{"sound", "noted", "not checked", "damaged"}.at(static_cast<std::size_t>(result));
+}
+
+bool is_clean(const Verification& verification) {
+    return verification.result() <= Finding::Result::noted;
+}
+
+std::string_view summary_of(const Verification& verification) {
+    return is_clean(verification) ? "clean" : name_of(verification.result());
 }
 
 void print_text(const Verification& verification, Context& context) {
@@ -136,12 +148,11 @@ void print_text(const Verification& verification, Context& context) {
     for (const Finding& finding : verification.findings) {
         const std::string result(name_of(finding.result));
         const std::string coloured = finding.result == Finding::Result::damaged ? context.style.red(result)
-                                     : finding.result == Finding::Result::noted ? context.style.yellow(result)
+                                     : finding.result != Finding::Result::sound ? context.style.yellow(result)
                                                                                 : result;
         table.add({printable(finding.file), coloured, printable(finding.text)});
     }
-    context.out << table.text(context.style)
-                << context.style.bold(verification.damaged() ? "damaged" : "clean") << "\n";
+    context.out << table.text(context.style) << context.style.bold(summary_of(verification)) << "\n";
 }
 
 void print_json(const Verification& verification, Context& context) {
@@ -149,8 +160,7 @@ void print_json(const Verification& verification, Context& context) {
     for (const Finding& finding : verification.findings)
         checked.push_back(boost::json::object{
             {"file", finding.file}, {"result", name_of(finding.result)}, {"found", finding.text}});
-    context.print_json(
-        {{"result", verification.damaged() ? "damaged" : "clean"}, {"checked", std::move(checked)}});
+    context.print_json({{"result", summary_of(verification)}, {"checked", std::move(checked)}});
 }
 
 awaitable<int> verify(Context& context) {
@@ -167,7 +177,7 @@ awaitable<int> verify(Context& context) {
     else
         verification = verify_folder(arguments.front());
     context.json() ? print_json(verification, context) : print_text(verification, context);
-    co_return verification.damaged() ? 1 : 0;
+    co_return is_clean(verification) ? 0 : 1;
 }
 
 constexpr CommandOption verify_options[] = {replica_call_options[0], offsite_source_option, snapshot_option};
@@ -189,7 +199,7 @@ const Command verify_command{
         "DIR may also be the folder of backup --follow: every set in it is replayed.\n"
         "FILE is a backup, which is read as a whole; - is the standard input.\n"
         "Each damage is listed with its remedy.\n"
-        "\nExit status: 0 clean; 1 damaged, or not readable; 2 bad usage.\n",
+        "\nExit status: 0 clean; 1 damaged, or not checked; 2 bad usage.\n",
     .options = verify_options,
     .arguments_max = 1,
     .run = &verify,

@@ -121,6 +121,8 @@ Finding verify_set(const BackupSet& set) {
             return {set.folder, Finding::Result::noted, text + "; has changes that the later sets lack"};
         if (end.torn_bytes == 0) return {set.folder, Finding::Result::sound, text};
         return {set.folder, Finding::Result::noted, text + "; " + describe_torn_end(end)};
+    } catch (const UnreadableBackup& failure) {
+        return {set.folder, Finding::Result::not_checked, failure.what()};
     } catch (const std::runtime_error& failure) {
         return {set.folder, Finding::Result::damaged,
                 std::string(failure.what()) +

@@ -139,9 +139,9 @@ VerifiedGroup verify_group(const GroupFolder& folder) {
     return GroupVerifier(folder).run();
 }
 
-bool Verification::damaged() const {
-    return std::any_of(findings.begin(), findings.end(),
-                       [](const Finding& finding) { return finding.result == Result::damaged; });
+Finding::Result Verification::result() const {
+    return findings.empty() ? Result::sound
+                            : std::ranges::max_element(findings, {}, &Finding::result)->result;
 }
 
 Verification verify_directory(const std::filesystem::path& directory) {

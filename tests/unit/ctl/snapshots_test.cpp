@@ -67,13 +67,26 @@ TEST_CASE("verify drops a failed snapshot, and does not retry it", "[ctl][backup
     CHECK(follower.requests().back().verb == http::Verb::delete_);
 }
 
+TEST_CASE("verify reports damage only if a replica has failed to read its rows", "[ctl][backup]") {
+    const FakeShop sound(replica(true, 0, complete()));
+    const FakeShop stopping(replica(false, 0, http::problem(503, "stopping")));
+    const FakeShop damaged(
+        replica(false, 0, http::problem(503, "The snapshot could not be made: see the log")));
+    const Ran ran = run_with(sound, stopping, "verify");
+    CHECK(ran.status == 1);
+    CHECK_THAT(ran.out, Catch::EndsWith("\nnot checked\n") && !Catch::Contains("damaged"));
+    CHECK_THAT(run_with(damaged, stopping, "verify").out, Catch::EndsWith("\ndamaged\n"));
+}
+
 TEST_CASE("verify gives up a frozen replica after three attempts", "[ctl][backup]") {
     boost::asio::io_context loop;
     boost::asio::ip::tcp::acceptor frozen(loop, {boost::asio::ip::address_v4::loopback(), 0});
     const std::string status = R"({"replicas":[{"role":"catalog","id":0,"address":"127.0.0.1:)" +
                                std::to_string(frozen.local_endpoint().port()) + "\"}]}";
     const FakeShop frontend([&](const http::Request&) { return http::json_response(status); });
-    CHECK(at(frontend.address(), {"--timeout=2", "verify"}).status == 1);
+    const Ran ran = at(frontend.address(), {"--timeout=2", "verify"});
+    CHECK(ran.status == 1);
+    CHECK_THAT(ran.out, Catch::EndsWith("\nnot checked\n"));
     frozen.non_blocking(true);
     int connections = 0;
     for (boost::system::error_code none_left; frozen.accept(none_left).is_open();)

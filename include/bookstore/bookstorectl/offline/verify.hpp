@@ -11,8 +11,9 @@ namespace bookstore::offline {
 struct Finding {
     enum class Result : std::uint8_t {
         sound,
-        noted,   ///< no damage; the next start deals with it
-        damaged, ///< or inconsistent with the other files
+        noted,       ///< no damage; the next start deals with it
+        not_checked, ///< could not be read, and may well be intact
+        damaged,     ///< or inconsistent with the other files
     };
     std::string file;
     Result result = Result::sound;
@@ -22,7 +23,9 @@ struct Finding {
 struct Verification {
     std::vector<Finding> findings;
 
-    bool damaged() const;
+    /// The worst result of the findings.
+    Finding::Result result() const;
+    bool damaged() const { return result() == Finding::Result::damaged; }
 };
 
 /// Verifies every group in `directory`, which is a data directory or the folder of one group in it: SQLite's
