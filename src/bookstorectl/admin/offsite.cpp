@@ -2,6 +2,7 @@
 #include "bookstorectl/admin/offsite.hpp"
 
 #include <csignal>
+#include <set>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
@@ -84,6 +85,8 @@ awaitable<ResticLocks> read_locks(Context& context, Restic& restic) {
     ResticLocks strongest = ResticLocks::none;
     for (const std::string& id : ids) {
         const bool is_read = co_await restic.attempt_words("cat lock --no-lock", id); // fails if renewed
+        // An interrupted upload leaves an empty file, which restic ignores and never removes.
+        if (!is_read && restic.complaint().contains("invalid data returned")) continue;
         strongest = std::max(
             strongest, is_read ? judge_lock(boost::json::parse(restic.output()), context.scheduler.wall_now())
                                : ResticLocks::shared);
@@ -192,32 +195,49 @@ awaitable<void> store_and_read_back(Context& context, Restic& restic, std::vecto
         const std::string failure = restic.failure("read the new backup from");
         if (is_repaired) throw CommandFailed(failure);
         context.warn("the new off-site snapshot cannot be read; repairing the repository");
-        const auto locks = co_await list_locks(restic); // see forget_old_snapshots()
+        const ResticLocks locks = co_await read_locks(context, restic); // see forget_old_snapshots()
         bool has_index = false;
-        if (locks.empty()) has_index = co_await restic.attempt_words("rebuild-index");
+        if (locks == ResticLocks::none) has_index = co_await restic.attempt_words("rebuild-index");
         if (!has_index)
             throw CommandFailed(failure + "\nRun restic rebuild-index with a key that may delete, while no " +
                                 "other restic runs.");
     }
 }
 
-/// Returns the reason why old snapshots remain, or an empty text. The backup succeeds either way.
-awaitable<std::string> forget_old_snapshots(Context& context, Restic& restic, std::size_t keep) {
-    const std::string hint = "If the key may not delete, run restic forget --prune now and then with another "
-                             "one; see docs/operate/backup.md#a-key-that-may-only-append";
-    // A key that cannot remove its own lock must not take an exclusive one, which would stop all backups.
-    const auto locks = co_await list_locks(restic);
-    if (!locks.empty()) co_return "another restic uses it, or a lock could not be removed. " + hint;
+/// Warns if old snapshots remain, and throws if too many days have piled up.
+awaitable<void> forget_old_snapshots(Context& context, Restic& restic, std::size_t keep) {
+    constexpr std::size_t locked_days_max = 7;
+    constexpr std::size_t refused_days_max = 60; // the owner of an append-only key removes them now and then
     auto snapshots = co_await list_snapshots(restic);
     const base::WallTime now = context.scheduler.wall_now();
     std::vector<std::string> forget = expired_snapshots(snapshots, keep, now);
-    if (forget.empty()) co_return "";
-    forget.insert(forget.begin(), "forget");
-    co_await restic.attempt(forget); // some releases succeed although the snapshots stay
-    snapshots = co_await list_snapshots(restic);
-    if (!expired_snapshots(snapshots, keep, now).empty()) co_return "they could not be removed. " + hint;
-    const bool is_pruned = co_await restic.attempt_words("prune");
-    co_return is_pruned ? "" : "restic prune has failed; restic check shows whether a snapshot is damaged";
+    if (forget.empty()) co_return;
+    // A key that cannot remove its own lock must not take an exclusive one, which would stop all backups.
+    const ResticLocks locks = co_await read_locks(context, restic);
+    const bool is_locked = locks != ResticLocks::none;
+    if (!is_locked) {
+        forget.insert(forget.begin(), "forget");
+        co_await restic.attempt(forget); // some releases succeed although the snapshots stay
+        snapshots = co_await list_snapshots(restic);
+    }
+    if (expired_snapshots(snapshots, keep, now).empty()) {
+        const bool is_pruned = co_await restic.attempt_words("prune");
+        if (is_pruned) co_return;
+        throw CommandFailed(restic.failure("remove old data from") +
+                            "\nrestic check shows whether a snapshot is damaged.");
+    }
+    const std::string reason =
+        std::string(is_locked ? "another restic uses it, or a lock could not be removed"
+                              : "they could not be removed") +
+        ". If the key may not delete, run restic forget --prune now and then with another one; see "
+        "docs/operate/backup.md#a-key-that-may-only-append";
+    std::set<std::string> days;
+    for (const OffsiteSnapshot& snapshot : snapshots)
+        days.insert(snapshot.day);
+    if (days.size() > keep + (is_locked ? locked_days_max : refused_days_max))
+        throw CommandFailed("the off-site repository still has the backups of " +
+                            std::to_string(days.size()) + " days: " + reason);
+    context.warn("the old backups in the off-site repository stay for now: " + reason);
 }
 
 // Fetching
@@ -306,8 +326,7 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
     (context.json() ? context.err : context.out) << backup.string() << ": stored off-site\n" << std::flush;
     // Before old snapshots are removed, which may be the last complete ones.
     if (!faults.empty()) throw CommandFailed(boost::join(faults, "; "));
-    const std::string reason = co_await forget_old_snapshots(context, restic, keep);
-    if (!reason.empty()) context.warn("the old backups in the off-site repository stay for now: " + reason);
+    co_await forget_old_snapshots(context, restic, keep);
 }
 
 awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {

@@ -190,8 +190,10 @@ class Offsite(OffsiteTest):
         with self.start_restic('backup', '--stdin', stdin=subprocess.PIPE) as killed:
             wait_until(self.locks)
             killed.kill()
+        empty = self.repository / 'locks' / (64 * '1')      # left by an interrupted upload
+        empty.touch()
         self.assertIn('has a lock', self.night('--keep=1'))
-        self.assertEqual(set(), self.locks())
+        self.assertLessEqual(self.locks(), {empty})
         kept = self.snapshots()
         self.assertEqual((2, first['id']), (len(kept), kept[0]['id']))
 
@@ -207,6 +209,12 @@ class Offsite(OffsiteTest):
             self.assertRegex(said, '(?s)stored off-site.*stay for now: another restic uses it')
             self.assertNotIn('removing it', said)
             self.assertEqual((held, 3), (self.locks(), len(self.snapshots())))
+            self.assertEqual([], self.backup_check()[0])
+            like = self.snapshots()[0]
+            for day in range(2, 9):
+                self.add_snapshot(f'2020-01-0{day}', like)
+            self.assertIn('still has the backups of', self.night('--keep=1', status=1))
+            self.assertEqual(['offsite-failed'], self.backup_check()[0])
             other.communicate(b'its data', timeout=TIMEOUT_S)
         self.restic('check', '--read-data')
 
