@@ -265,12 +265,13 @@ class Checkout(unittest.TestCase):
         self.proxy.keys.clear()
         held = Held()
         self.addCleanup(held.release)
-        self.proxy.faults['POST'].extend([lost, problem(429), problem(503), page(200, '{}', 'application/json'), held])
+        unavailable = [problem(503, f'urn:bookstored:{kind}') for kind in ('not-done', 'outcome-unknown')]
+        self.proxy.faults['POST'].extend([lost, problem(429), *unavailable, page(200, '{}', 'application/json'), held])
         self.browser.run('const button = document.querySelector(arguments[0]); button.click(); button.click()', BUTTON)
         self.browser.find('[role=status]', 'You will buy only once')
         held.release()
         order = self.the_order()
-        self.assertEqual([order['key']] * 5, [key for key in self.proxy.keys if key])
+        self.assertEqual([order['key']] * 6, [key for key in self.proxy.keys if key])
 
     def test_a_refused_repetition_keeps_the_key(self):
         self.to_button('later')

@@ -15,9 +15,9 @@ def page(status, body='<h1>A page of the proxy</h1>', content_type='text/html'):
     return lambda forward: (status, {'Content-Type': content_type}, body.encode())
 
 
-def problem(status, kind='about:blank'):
+def problem(status, kind='about:blank', detail='Not this time.'):
     """A fault: the proxy answers with a problem document, as the shop does."""
-    document = {'type': kind, 'title': 'No', 'status': status, 'detail': 'Not this time.'}
+    document = {'type': kind, 'title': 'No', 'status': status, 'detail': detail}
     return page(status, json.dumps(document), 'application/problem+json')
 
 

@@ -100,6 +100,18 @@ class Window(unittest.TestCase):
         owner.click('.welcome a')
         owner.find('.notice', 'Back on Monday')
 
+    def test_a_change_keeps_its_key_after_503(self) -> None:
+        owner = self.owner
+        owner.open('/office?settings=pages')
+        owner.click('[aria-label="Write: Terms of sale"]')
+        owner.enter('markdown', 'Later')
+        self.proxy.keys.clear()
+        for status, detail, shown in ((503, 'It needs feature level 99.', 'upgrade'), (418, 'No tea.', 'No tea.')):
+            self.proxy.faults['PUT'].append(problem(status, 'urn:bookstored:not-done', detail))
+            owner.click('.save-bar .main')
+            owner.find('.notice', shown)
+        self.assertEqual([self.proxy.keys[0]] * 2, self.proxy.keys)
+
     def test_a_page_beside_another_owner(self) -> None:
         owner = self.owner
         owner.open('/office?settings=pages')

@@ -12,7 +12,7 @@ export class Refusal extends Error {
     /** Another attempt, perhaps at another server, may succeed. */
     get temporary() { return this.status >= 500 || this.status === 408 || this.status === 429; }
     /** The server has looked at the Idempotency-Key, so no earlier attempt with that key has changed anything. Other refusals,
-     *  such as 400 or 401, concern only this attempt. */
+     *  such as 400, 401 and a 503 of any type, concern only this attempt. */
     get decided() { return !this.temporary && this.problem.type.startsWith(own_type); }
 }
 
@@ -101,7 +101,7 @@ export interface Sending<T> {
     until: number;
     /** Before a reload, or by another tab. */
     sent_before?: boolean;
-    /** `is_open`: an earlier attempt may have made the change. */
+    /** `is_open`: this attempt or an earlier one may have made the change. */
     is_final: (refusal: Refusal, is_open: boolean) => boolean;
     /** Each attempt waits for this. */
     ready?: () => Promise<void>;
@@ -113,7 +113,7 @@ export interface Sent<T> { answer?: T; refusal?: Refusal; is_open: boolean }
 
 /** Repeats a change until the shop itself answers, so that it is made at most once. */
 export function send_once<T>({send, until, sent_before = false, is_final, ready, failed}: Sending<T>): Promise<Sent<T>> {
-    const is_open = (refusal: Refusal) => sent_before && !refusal.decided;
+    const is_open = (refusal: Refusal) => refusal.status >= 500 || (sent_before && !refusal.decided);
     return repeat<Sent<T>>(async failures => {
         if (ready) await ready();
         sent_before ||= failures > 0;

@@ -89,7 +89,7 @@ async function end_without_stripe(failure: unknown, key: string) {
 }
 
 /** A limit for strangers may last for days, unlike other reasons for 429. The shop remembers it with the key. */
-const is_limit = ({problem}: Refusal) => problem.type.startsWith('urn:bookstored:too-many');
+const is_limit = ({status, problem}: Refusal) => status === 429 && problem.type.startsWith('urn:bookstored:too-many');
 
 async function send(sent: Attempt) {
     const {key} = sent;

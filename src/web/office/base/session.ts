@@ -168,6 +168,11 @@ export interface Change {
 export interface Key { key: string; since: number }
 export const new_key = (): Key => ({key: random_key(), since: Date.now()});
 
+/** The keys of this page's refused changes that may have been made nevertheless, by the change as JSON. */
+const open_keys = new Map<string, Key>();
+/** For a change whose key nobody stores: a new key, unless the same change has left one open. */
+export const key_for = (change: Change) => open_keys.get(JSON.stringify(change)) ?? new_key();
+
 /** `open_key`: an earlier attempt may have made the change, so the next one must use this key again. */
 export type Outcome<T> = {answer: T; problem?: undefined} | {problem: Problem; open_key?: Key};
 
@@ -175,7 +180,9 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
 
 /** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
-export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
+export async function make<T extends object>(change: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
+    const {method, path, body, version} = change, name = JSON.stringify(change);
+    sent_before ||= open_keys.get(name) === key;
     const headers = {'Idempotency-Key': key.key, ...till.value !== 'main' && {'Bookstore-Till': till.value}, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const others = () => unanswered.value.filter(([one]) => one !== key.key);
     unanswered.value = [...others(), [key.key, user!]];
@@ -185,6 +192,11 @@ export async function make<T extends object>({method, path, body, version}: Chan
         return got;
     }});
     unanswered.value = others();
+    if (refusal && is_open) open_keys.set(name, key);
+    else open_keys.delete(name);
     if (refusal) return {problem: refusal.problem, open_key: is_open ? key : undefined};
     return is_open ? {problem: forgotten} : {answer: answer as T};
 }
+
+/** Like make(), for a change that is not continued after a reload. */
+export const make_unstored = <T extends object>(change: Change, expected: keyof T | null) => make<T>(change, key_for(change), expected);

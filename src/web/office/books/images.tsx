@@ -8,7 +8,7 @@ import {locale} from '../../common/settings';
 import {signal} from '../../common/signal';
 import {count_text, parse_isbn} from '../base/numbers';
 import {Card, Explained, PageHead, Paged, Switch} from '../base/parts';
-import {make, new_key, persist, staff_request} from '../base/session';
+import {make_unstored, persist, staff_request} from '../base/session';
 import {t} from '../base/texts';
 
 const words = t.images;
@@ -106,7 +106,7 @@ async function save_cover(file: File, replaces: boolean): Promise<void> {
     if (changed.length === 0) throw new Error(books.length === 0 ? t.unknown_isbn : words.has_cover);
     const cover = await upload_image(file, 'cover');
     for (const {id} of changed.filter(book => book.cover !== cover)) {
-        const {problem} = await make<Book>({method: 'PATCH', path: `v1/books/${id}`, body: {cover}}, new_key(), 'version');
+        const {problem} = await make_unstored<Book>({method: 'PATCH', path: `v1/books/${id}`, body: {cover}}, 'version');
         if (problem) throw new Refusal(problem);
     }
 }

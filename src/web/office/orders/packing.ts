@@ -10,7 +10,7 @@ import order_routes from './order_actions.json';
 import {copies_left, is_waiting, sum} from '../base/order_parts';
 import {TaggedOrder, read_order} from './read_order';
 import {deselect, has_changed, selected} from './selection';
-import {make, new_key, persist} from '../base/session';
+import {make_unstored, persist} from '../base/session';
 import {Shop} from '../base/shop';
 import {t} from '../base/texts';
 
@@ -56,7 +56,7 @@ export const marking = signal<{step: Step; all: number; done: number; failures: 
 async function mark_one(step: Step, number: number): Promise<Failure | undefined> {
     const order = await persist(() => read_order(number));
     if (obstacle_of(order)) return {order: number};
-    const {problem} = await make<Order>({method: 'POST', path: `v1/orders/${number}/${order_routes[step].path}`, body: {}, version: order.version}, new_key(), 'order');
+    const {problem} = await make_unstored<Order>({method: 'POST', path: `v1/orders/${number}/${order_routes[step].path}`, body: {}, version: order.version}, 'order');
     return problem && {order: number, problem};
 }
 

@@ -10,7 +10,7 @@ import {Lookup, details_of, look_up, repeat_failed_lookups, useLookups} from './
 import {parse_isbn} from '../base/numbers';
 import {Explained, Field, TopicList, focus_scanner} from '../base/parts';
 import {Line, ScanList, books_by_id} from './scans';
-import {make, new_key, persist, personal} from '../base/session';
+import {make_unstored, persist, personal} from '../base/session';
 import {allows_free} from '../base/questions';
 import {t} from '../base/texts';
 
@@ -38,7 +38,7 @@ function forget(name: string): void {
 /** The shop takes an ISBN only once, so a repetition after a reload adds no second book. */
 async function add_book(list: ScanList, isbn: string, members: object): Promise<Problem | undefined> {
     const body = {...details_of(isbn), incomplete: undefined, isbn, stock: 0, ...members};
-    const outcome = await make<Book>({method: 'POST', path: 'v1/books', body}, new_key(), 'version');
+    const outcome = await make_unstored<Book>({method: 'POST', path: 'v1/books', body}, 'version');
     const other = outcome.problem?.type.endsWith(':isbn-taken') && outcome.problem.item;
     const books = !outcome.problem ? [outcome.answer] : other ? await persist(() => books_by_id([other])).catch(() => []) : [];
     if (books.length === 0) return outcome.problem;

@@ -5,7 +5,7 @@ import {Refusal} from '../../common/request';
 import {locale} from '../../common/settings';
 import {signal, stored} from '../../common/signal';
 import {parse_price, price_text} from '../base/numbers';
-import {make, new_key, persist, personal, staff_request} from '../base/session';
+import {make_unstored, persist, personal, staff_request} from '../base/session';
 import {CodeRow, code_row, codes_of} from './code_rows';
 import {TaxRow, tax_of, tax_row, with_open_questions} from './settings_tax';
 import {reload_shop} from '../base/shop';
@@ -188,7 +188,7 @@ export function patch_of({base, edits}: Draft, members: Member[]) {
 async function send({base, edits}: Draft): Promise<Saving> {
     const members = Object.keys(edits) as Member[], {body, mistakes} = patch_of({base, edits}, members);
     if (Object.keys(mistakes).length > 0) return {mistakes};
-    const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version}, new_key(), 'version');
+    const outcome = await make_unstored<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version}, 'version');
     if (!outcome.problem) {
         draft.value = {base: outcome.answer, edits: {}};
         reload_shop();

@@ -12,7 +12,7 @@ import {byte_count} from '../base/fields';
 import {ImageButtons} from '../books/images';
 import {BookFinder} from '../scanning/scanning';
 import {BookName, Card, Explained, Field} from '../base/parts';
-import {make, new_key, persist, personal, staff_request} from '../base/session';
+import {make_unstored, persist, personal, staff_request} from '../base/session';
 import {edit, name_from} from './settings_draft';
 import {Mistake, Section, Text} from './settings_parts';
 import {t} from '../base/texts';
@@ -126,7 +126,7 @@ async function save_page(page: Draft): Promise<Report> {
     if (!title || byte_count(title) > title_bytes_max) mistakes.title = title ? t.too_long : errors.required;
     if (!markdown.trim() || byte_count(markdown) > markdown_bytes_max) mistakes.markdown = markdown.trim() ? t.too_long : errors.required;
     if (Object.keys(mistakes).length > 0) return {mistakes};
-    const {problem} = await make<Page>({method: 'PUT', path: `v1/pages/${name}`, body: {title, markdown}, version}, new_key(), 'name');
+    const {problem} = await make_unstored<Page>({method: 'PUT', path: `v1/pages/${name}`, body: {title, markdown}, version}, 'name');
     if (!problem) {
         draft.value = null;
         return {done: t.saved};
@@ -139,7 +139,7 @@ async function save_page(page: Draft): Promise<Report> {
 }
 
 async function remove_page({name}: Draft): Promise<Report> {
-    const {problem} = await make({method: 'DELETE', path: `v1/pages/${name}`}, new_key(), null);
+    const {problem} = await make_unstored({method: 'DELETE', path: `v1/pages/${name}`}, null);
     if (problem && problem.status !== 404) return {problem};
     draft.value = null;
     return {done: words.removed};

@@ -5,7 +5,7 @@ import type {Invitation, Problem, StaffList, StaffMember} from '../../common/api
 import {is_email, tidy} from '../../common/customer';
 import {Notice} from '../../common/parts';
 import {Card, Explained, Field} from '../base/parts';
-import {Change, make, new_key, staff_request} from '../base/session';
+import {Change, make_unstored, staff_request} from '../base/session';
 import {t} from '../base/texts';
 
 const words = t.staff;
@@ -112,7 +112,7 @@ export function StaffPage() {
     const {value, refused, trouble} = useAnswer<StaffList>(`v1/staff#${changes}`, staff_request);
     const send = async (change: Change, shows_link = true) => {
         setLast({is_sent: true});
-        const outcome = await make<Invitation>(change, new_key(), change.body ? 'link' : null);
+        const outcome = await make_unstored<Invitation>(change, change.body ? 'link' : null);
         setLast(shows_link || outcome.problem ? outcome : {is_saved: true});
         setChanges(count => count + 1);
         return !outcome.problem;

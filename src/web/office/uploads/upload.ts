@@ -6,7 +6,7 @@ import {signal} from '../../common/signal';
 import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
 import {Correction, differences, read_booked} from './booked';
 import {byte_count, shown_value} from '../base/fields';
-import {make, new_key, persist, staff_request} from '../base/session';
+import {key_for, make, persist, staff_request} from '../base/session';
 import {confirmed, questions_of} from '../base/questions';
 import {t} from '../base/texts';
 import {remember_put_aside} from '../base/waiting';
@@ -252,11 +252,11 @@ export async function save_upload(chosen: string[]) {
         const body = {...body_of(batch, preview.contents, answers, preview.correction), ...terms_of(answers, chosen, file), import: id,
             ...!id && preview.checksums.length > 1 && {checksums: preview.checksums.slice(-checksums_max)}};
         const change = {method: 'POST' as const, path: 'v1/book-batches', body};
-        let key = new_key(), outcome = await make<Imported>(change, key, 'results');
+        let key = key_for(change), outcome = await make<Imported>(change, key, 'results');
         if (outcome.problem && questions_of(outcome.problem).length > 0) {
             const answered = await confirmed(change, outcome.problem);
             if (!answered) return void (upload.value = {file, answers, step: {name: 'preview', preview}});
-            outcome = await make<Imported>(answered, key = new_key(), 'results');
+            outcome = await make<Imported>(answered, key = key_for(answered), 'results');
         }
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         problem = outcome.problem;

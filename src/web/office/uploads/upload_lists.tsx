@@ -10,7 +10,7 @@ import type {Answers, Purpose} from './book_file';
 import {shown_value} from '../base/fields';
 import {count_text} from '../base/numbers';
 import {Explained, Paged} from '../base/parts';
-import {make, new_key, staff_request} from '../base/session';
+import {make_unstored, staff_request} from '../base/session';
 import {t} from '../base/texts';
 import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, revise} from './upload';
 import {LeaveOut} from './upload_remarks';
@@ -148,7 +148,7 @@ export function Undo({id, known}: {id: number; known?: Import}) {
         if (!confirm(t.imports.really)) return;
         setState({busy: true});
         for (let undone = false; !undone;) {
-            const outcome = await make<Import>({method: 'POST', path: `v1/imports/${id}/undo`, body: {}}, new_key(), 'undone');
+            const outcome = await make_unstored<Import>({method: 'POST', path: `v1/imports/${id}/undo`, body: {}}, 'undone');
             if (outcome.problem) return setState({problem: outcome.problem});
             undone = outcome.answer.undone;
             setState({now: outcome.answer, busy: !undone});
