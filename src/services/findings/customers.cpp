@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/services/findings/alarm.hpp>
 
 #include "services/findings/rules.hpp"
 
@@ -11,6 +12,7 @@ namespace {
 using roles::member_or_default;
 
 constexpr double refusals_of_all_min = 3; ///< fewer say little about the next customer
+constexpr double latest_seconds = 45;     ///< the span of the metrics bookstored_latest_*
 
 /// Whether the shop may go on among the processes that do not answer.
 bool may_be_cut_off(const Facts& facts) {
@@ -31,11 +33,10 @@ Effect effect_at(const Process& frontend, double now) {
     return member_or_default<bool>(lease, "live") ? Effect::no_orders : Effect::closed;
 }
 
-/// From the refusals that the frontends have counted, and those that the shop announces.
+/// From the latest refusals that the frontends have counted, and those that the shop announces. The findings
+/// about refusals last longer, so that the operator learns what has happened.
 Effect effect_of_refusals(const Facts& facts) {
-    bool refuses =
-        highest(facts, "bookstored_recent_failed_sales") > 0 ||
-        facts.now - highest(facts, "bookstored_limit_reached_timestamp_seconds") < limit_memory_seconds;
+    bool refuses = facts.now - highest(facts, "bookstored_limit_reached_timestamp_seconds") < latest_seconds;
     double served = 0, refused = 0;
     for (const Process& frontend : facts.processes) {
         const auto says = [&](const char* flag) { return member_or_default<bool>(frontend.status, flag); };
@@ -50,6 +51,7 @@ Effect effect_of_refusals(const Facts& facts) {
                 refuses = refuses || stuck.starts_with("Stripe ");
         }
     }
+    refuses = refuses || (refused > 0 && highest(facts, "bookstored_recent_failed_sales") > 0);
     if (!refuses) return Effect::none; // one client may have met a limit of its own
     return served == 0 && refused >= refusals_of_all_min ? Effect::no_orders : Effect::some;
 }

@@ -13,7 +13,9 @@ TEST_CASE("refusals decide the effect, and findings do not", "[findings]") {
     const std::vector<std::pair<std::string, Effect>> cases{
         {"bookstored_disk_free_bytes 0\nbookstored_disk_reserve_bytes 9", Effect::none},
         {three, Effect::none},
-        {"bookstored_recent_failed_sales 1", Effect::some},
+        {"bookstored_recent_failed_sales 1\nbookstored_latest_refused_sales 1", Effect::some},
+        {"bookstored_recent_failed_sales 9", Effect::none}, // the failures have ended
+        {"bookstored_limit_reached_timestamp_seconds 1799999940", Effect::none},
         {limit, Effect::some},
         {limit + "bookstored_latest_refused_sales 2", Effect::some},
         {limit + three, Effect::no_orders},
