@@ -15,6 +15,14 @@ window.summaries = [];
 new MutationObserver(() => summaries.push(document.querySelector('.summary').textContent))
     .observe(document.body, {subtree: true, childList: true, characterData: true});
 """
+# From now on, the status has these members.
+REPLACE_STATUS = """
+const [members] = arguments, {fetch} = window;
+window.fetch = async (address, options) => {
+    const response = await fetch(address, options);
+    return address === 'v1/status' ? Response.json({...await response.json(), ...members}) : response;
+};
+"""
 
 
 class Console(unittest.TestCase):
@@ -40,6 +48,7 @@ class Console(unittest.TestCase):
         self.addCleanup(lambda: dead.running() or dead.start())
         dead.kill()
         browser.find('h1', 'The shop sells, but needs attention')
+        self.assertIn(dead.name, browser.find('.wholeness', 'The shop is not whole').text)
         browser.find('.summary [data-code=replica-down] strong', dead.name)
         browser.find('.summary [data-code=replica-down]', f'on its host, start {dead.name}')
         browser.find('.processes tr.down', dead.name)
@@ -76,7 +85,7 @@ class Console(unittest.TestCase):
             browser.driver.get(f'http://{shop.frontend().address}/ui')
             browser.find('[data-code=members-changing]', 'waits for catalog-1 and the tie-breaker on frontend-0 to join')
             browser.find('[data-code=members-differ]', 'the replica lines of frontend-0, order-0')
-            browser.find('.processes p', 'frontend-0 also votes in the catalog group')
+            browser.find('.processes p', 'frontend-0 is the tie-breaker of the catalog group')
 
     def test_the_headline_says_what_customers_notice(self):
         self.shop.kill('order', 0)
@@ -84,6 +93,17 @@ class Console(unittest.TestCase):
         self.assertEqual('order-no-leader', self.browser.find('.summary li').get_attribute('data-code'))
         self.shop.restart('order', 0)
         self.browser.find('h1', 'All is well')
+
+    def test_a_shop_without_findings_is_well_only_if_it_is_whole(self):
+        self.browser.run(REPLACE_STATUS, {'whole': False, 'missing': ['catalog-1 does not vote'], 'findings': []})
+        self.browser.find('.summary.warn', 'The shop is not whole: catalog-1 does not vote.')
+
+    def test_failures_that_have_ended(self):
+        finding = {'code': 'sales-fail', 'severity': 'error', 'where': 'frontend-0', 'problem': 'fails', 'remedy': ''}
+        for effect, headline, ended in (('some', 'turns some customers away', 0), ('none', 'The shop sells again', 1)):
+            self.browser.run(REPLACE_STATUS, {'findings': [{**finding, 'effect': effect}]})
+            self.browser.find('h1', headline)
+            self.assertEqual(ended, len(self.browser.all('.summary li', 'This has ended.')))
 
     def test_the_first_refresh_after_a_death_blames_no_network(self):
         with Shop(catalogs=3, orders=1, frontends=1, arguments=['--health.interval-ms=5000']) as shop:
@@ -108,6 +128,7 @@ class Console(unittest.TestCase):
     def test_a_frontend_that_is_away(self):
         self.shop.kill('frontend', 0)
         self.browser.find('h1', 'This frontend does not answer')
+        wait_until(lambda: re.search(r'for ([5-9]|\d\d)\.\d s', self.browser.find('.summary').text), what='5 s')
         self.assertNotIn('systemctl', self.browser.find('.summary').text)
         self.shop.restart('frontend', 0)
         self.browser.find('h1', 'All is well')

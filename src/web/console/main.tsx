@@ -8,7 +8,7 @@ import {Events, duration} from './events';
 import {Orders} from './orders';
 import {Processes} from './processes';
 import type {Finding, Status} from '../common/api';
-import {Sample, history_s, restart_command, samples, silent_since, status, watch} from './status';
+import {Sample, history_s, restart_command, samples, silent_ms, status, watch} from './status';
 
 const count = (value: number) => value >= 10 ? Math.round(value).toLocaleString() : value.toFixed(value > 0 && value < 1 ? 1 : 0);
 const share = (value: number) => `${Math.round(value * 100)} %`;
@@ -17,7 +17,7 @@ const ms = (value: number) => `${value > 0 && value < 10 ? value.toFixed(1) : Ma
 const headlines: Partial<Record<Finding['effect'], string>> = {
     'closed': 'Customers cannot reach the shop',
     'no-orders': 'The shop cannot sell',
-    'some': 'The shop turns some customers away',
+    'some': 'The shop turns some customers away, or did in the last minute',
     'unknown': 'The shop is down, or this frontend is cut off from it',
 };
 
@@ -25,29 +25,44 @@ function Summary({level, headline, children}: {level: 'good' | 'warn' | 'bad'; h
     return <section class={`summary ${level}`} role="status" aria-live="polite"><h1>{headline}</h1>{children}</section>;
 }
 
-function Silence({since}: {since: number}) {
+function Silence({for_ms}: {for_ms: number}) {
     const command = restart_command.use();
     return (
         <Summary level="bad" headline="This frontend does not answer">
             <p>
-                <strong>No answer from {location.host} for {duration(Date.now() - since)}. What follows is as it was before.</strong>{' '}
-                Open the console of another frontend, and start this one again{command ? <>: <code>{command}frontend-{status.value?.frontend.id}</code></> : '.'}
+                <strong>No answer from {location.host} for <span aria-live="off">{duration(for_ms)}</span>. What follows is as it was before.</strong>{' '}
+                Open the console of another frontend. If this one does not run, start it again{command ? <>: <code>{command}frontend-{status.value?.frontend.id}</code></> : '.'}
             </p>
         </Summary>
     );
 }
 
-function Findings({all}: {all: Finding[]}) {
+/** Findings about refused customers stay for some minutes after the effect has ended. */
+const has_ended = ({code, severity, effect}: Finding) => effect === 'none' && severity === 'error' && /^(sales-fail|overloaded|.*-at-limit)$/.test(code);
+
+/** For a shop that is not whole, or has findings. `findings` begins with the gravest. */
+function headline_of(findings: Finding[], whole: boolean) {
+    if (!findings[0]) return 'The shop needs attention';
+    const harm = headlines[findings[0].effect];
+    if (harm) return harm;
+    if (findings.some(({code}) => code.endsWith('-no-leader'))) return 'The shop waits for a leader';
+    return whole && findings.every(has_ended) ? 'The shop sells again' : 'The shop sells, but needs attention';
+}
+
+function Health({status: {whole, missing, findings: all = []}}: {status: Status}) {
     const findings = gravest_first(all), [gravest] = findings;
-    if (!gravest) return <Summary level="good" headline="All is well"><p>Every process is up, and the shop sells.</p></Summary>;
-    const harm = headlines[gravest.effect];
-    const elects = findings.some(({code}) => code.endsWith('-no-leader'));
+    const wholeness = <p class="wholeness">
+        {whole ? 'The shop is whole: every process serves, and every replica and tie-breaker votes.' : `The shop is not whole: ${missing.join('; ')}.`}
+    </p>;
+    if (whole && !gravest) return <Summary level="good" headline="All is well">{wholeness}</Summary>;
     return (
-        <Summary level={harm && gravest.severity === 'error' ? 'bad' : 'warn'} headline={harm ?? (elects ? 'The shop waits for a leader' : 'The shop sells, but needs attention')}>
+        <Summary level={gravest?.severity === 'error' && headlines[gravest.effect] ? 'bad' : 'warn'} headline={headline_of(findings, whole)}>
+            {wholeness}
             <ul>
-                {findings.map(({code, where, problem, remedy}) => (
-                    <li key={code + where + problem} data-code={code}><strong>{where}: {problem}</strong><br />→ {remedy}</li>
-                ))}
+                {findings.map(finding => {
+                    const {code, where, problem, remedy} = finding;
+                    return <li key={code + where + problem} data-code={code}><strong>{where}: {problem}</strong>{has_ended(finding) && ' (This has ended.)'}<br />→ {remedy}</li>;
+                })}
             </ul>
         </Summary>
     );
@@ -85,10 +100,10 @@ function Measures() {
 }
 
 function Overview({status: now}: {status: Status}) {
-    const silent = silent_since.use();
+    const silent = silent_ms.use();
     return (
         <>
-            {silent === null ? <Findings all={now.findings ?? []} /> : <Silence since={silent} />}
+            {silent === null ? <Health status={now} /> : <Silence for_ms={silent} />}
             <Measures />
             <div class="details"><Processes status={now} /><Events /></div>
             <Orders />
@@ -98,14 +113,14 @@ function Overview({status: now}: {status: Status}) {
 
 function Console() {
     const now = status.use();
-    const silent = silent_since.use();
+    const silent = silent_ms.use();
     return (
         <>
             <header class="top">
                 <p><strong>{name}</strong> <span class="soft">Console{now && ` of frontend-${now.frontend.id}, ${now.frontend.address}`}</span></p>
                 <nav><a href="office">Back office: books, prices and stock</a> <a href="./">Shop</a></nav>
             </header>
-            <main>{now ? <Overview status={now} /> : silent !== null && <Silence since={silent} />}</main>
+            <main>{now ? <Overview status={now} /> : silent !== null && <Silence for_ms={silent} />}</main>
         </>
     );
 }

@@ -48,7 +48,7 @@ export function Processes({status}: {status: Status}) {
             </table>
             {status.replicas.map(replica => {
                 const groups = (status.tie_breakers ?? []).filter(({address}) => address === replica.address).map(({group}) => group);
-                return groups.length > 0 && <p key={name_of(replica)} class="soft small">{name_of(replica)} also votes in the {groups.join(' and the ')} group, as a tie-breaker.</p>;
+                return groups.length > 0 && <p key={name_of(replica)} class="soft small">{name_of(replica)} is the tie-breaker of the {groups.join(' and the ')} group.</p>;
             })}
             {status.links?.map(({from, to, round_trip_us: us, loss}) => <p key={`${from} ${to}`} class="number">
                 <strong>Link {from} to {to}:</strong> {us === undefined ? 'no answer' : `round trip ${(us / 1000).toFixed(1)} ms, ${Math.round(100 * loss)} % lost`}

@@ -21,7 +21,8 @@ const reports_ms_max = 500;
 const events_max = 200;
 
 export const status = signal<Status | null>(null);
-export const silent_since = signal<number | null>(null);
+/** The time since the frontend's last answer; null while it answers. */
+export const silent_ms = signal<number | null>(null);
 /** The command that restarts a process, without the process's name. Empty: unknown. */
 export const restart_command = signal('');
 export const samples = signal<Sample[]>([]);
@@ -106,15 +107,16 @@ async function update(before: Status | null, seconds: number) {
 
 /** Asks every two seconds, for as long as the page is open. */
 export async function watch() {
-    let asked_at = performance.now();
+    let asked_at = performance.now(), answered_at = Date.now();
     for (;;) {
         const before = asked_at;
         asked_at = performance.now();
         try {
             status.value = await update(status.value, (asked_at - before) / 1000);
-            silent_since.value = null;
+            answered_at = Date.now();
+            silent_ms.value = null;
         } catch {
-            silent_since.value ??= Date.now();
+            silent_ms.value = Date.now() - answered_at;
         }
         await pause(asked_at + interval_ms - performance.now());
     }
