@@ -15,18 +15,32 @@ from packages import axe_script
 from support.shop import BIN, TOP, long_test, wait_until
 
 DAMAGE = {'A stale read': 'stale', 'A double order': 'double', 'A lost order': 'lost'}
-PROJECTOR, TABLET, TABLET_ACROSS = (1280, 720), (768, 1024), (1024, 768)
+PROJECTOR, TABLET, TABLET_ACROSS, PHONE = (1280, 720), (768, 1024), (1024, 768), (360, 740)
 # Takes every step of the lesson, and returns the counts after each, and whether the page was ever too wide.
 PLAY = """
 const done = arguments[0], seen = [];
 const step = () => {
     const wrong = [...document.querySelectorAll('.counts .wrong dt')].map(name => name.textContent);
-    seen.push(wrong.join() + (document.documentElement.scrollWidth > innerWidth ? 'too wide' : ''));
+    const {scrollWidth, clientWidth} = document.documentElement;
+    seen.push(wrong.join() + (scrollWidth > clientWidth ? 'too wide' : ''));
     if (document.querySelector('.solution, .lesson [role=alert]')) return done(seen);
     document.querySelector('.onward .main').click();
     setTimeout(step);
 };
 step();
+"""
+# Clicks all along the time line, and returns each damage that the page has shown.
+SCAN_TIME_LINE = """
+const done = arguments[0], seen = new Set(), chart = document.querySelector('.track canvas');
+const {left, width} = chart.getBoundingClientRect();
+const click = part => {
+    chart.dispatchEvent(new PointerEvent('pointerdown', {clientX: left + width * part / 50}));
+    setTimeout(() => {
+        seen.add([...document.querySelectorAll('.counts .wrong dt')].map(name => name.textContent).join());
+        part < 50 ? click(part + 1) : done([...seen].sort());
+    });
+};
+click(0);
 """
 
 
@@ -67,7 +81,7 @@ class Exported(unittest.TestCase):
         self.assertEqual([], self.browser.errors())
 
     def test_each_lesson_plays_to_its_end(self):
-        for size in (PROJECTOR, TABLET):
+        for size in (PROJECTOR, TABLET, PHONE):
             self.play_all(TOP / 'docs/lab.html', size)
 
     def test_the_way_back_and_slow_motion(self):
@@ -101,6 +115,20 @@ class Exported(unittest.TestCase):
         browser.click('.controls .button', 'Play')
         wait_until(lambda: shown_ms() > began_ms and browser.all('.controls .button', 'Play'), what='the stop')
         self.assertLess(shown_ms(), next_lesson_ms)
+
+    def test_the_time_line_has_only_the_open_lesson(self):
+        self.open(TOP / 'docs/lab.html', PROJECTOR)
+        self.begin('A double order')
+        self.assertEqual(['', 'double'], self.browser.driver.execute_async_script(SCAN_TIME_LINE))
+        self.browser.click('.onward button', 'All lessons')
+        self.assertEqual([''], self.browser.driver.execute_async_script(SCAN_TIME_LINE))
+
+    def test_a_double_click_takes_one_step(self):
+        self.open(TOP / 'docs/lab.html', PROJECTOR)
+        self.begin('A cached read')
+        take_step(self.browser)
+        self.browser.run('document.querySelector(".onward .main").dispatchEvent(new MouseEvent("click", {detail: 2}))')
+        self.assertRegex(take_step(self.browser), '^2 of 4')
 
     @long_test
     def test_every_step_is_accessible(self):

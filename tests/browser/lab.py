@@ -26,6 +26,12 @@ def take_step(browser):
     return text
 
 
+def totals(browser):
+    """The counts "bought" and "sold"."""
+    return browser.run("""return [...document.querySelectorAll('.counts dd')].slice(0, 2)
+        .map(one => Number(one.textContent.replace(',', '')))""")
+
+
 def counts(browser):
     """The damage that the page shows."""
     return browser.run("""return Object.fromEntries([...document.querySelectorAll('.counts :is(.right, .wrong)')]

@@ -155,6 +155,9 @@ class Lessons(unittest.TestCase):
         self.assertEqual({name: 10 if name == leader else 9 for name in CATALOGS},
                          {name: replica['stock'] for name, replica in replicas.items()})
         self.assertIn(alone['log'][-1].replace('open', 'conflict'), replicas[leader]['log'])
+        new_log = next(replica['log'] for name, replica in replicas.items() if name != leader)
+        term = new_log[-1].split()[-1]
+        self.assertEqual(1, new_log.count(f'committed buy term {term}'), 'a further entry is a "repeat"')
         self.step('Heal the network')
         self.assert_all_agree(9)
         self.end(9)

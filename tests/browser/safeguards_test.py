@@ -8,7 +8,7 @@ from pathlib import Path
 
 from browser import require_browser
 from demo_test import Demo
-from lab import LabBrowser, counts, take_step
+from lab import LabBrowser, counts, take_step, totals
 from support import http
 from support.shop import LONG_LEASE, TEST_ALL, environment, wait_until
 
@@ -77,11 +77,18 @@ class Safeguards(unittest.TestCase):
 
     def test_2_a_double_order(self):
         for _ in self.rounds('A double order', 'Two'):
-            self.steps(2)
+            self.steps(1)
+            bought, sold = totals(self.browser)
+            self.assertEqual(bought + 1, sold)
+            self.steps(1)
+            self.assertEqual([bought + 1, bought + 2], totals(self.browser))
             self.assertEqual(2, self.rows().count('customers to frontend-0: buy book 2, no key'))
             self.assertEqual({**SOUND, 'double': 1}, counts(self.browser))
             self.assertEqual([200, 200], [self.get(f'/v1/orders/{n}').status for n in set(self.orders_in_rows())])
-            self.steps(2)
+            self.steps(1)
+            self.assertEqual([bought + 2, bought + 3], totals(self.browser))
+            self.steps(1)
+            self.assertEqual([bought + 3, bought + 3], totals(self.browser))
             first, second = self.orders_in_rows()
             self.assertEqual(first, second)
 
@@ -90,6 +97,7 @@ class Safeguards(unittest.TestCase):
         self.steps(1)
         for _ in self.rounds('A lost order', 'It is lost'):
             behind = re.search(r'(catalog-\d) is split off', self.steps(1))[1]
+            self.assertEqual(*totals(self.browser))
             self.assertRegex(self.rows(), rf'to {behind}: store entr.* \(lost\)')
             order = re.search(r'order #(\d+) is gone', self.steps(2))[1]
             self.assertEqual({**SOUND, 'lost': 1}, counts(self.browser))
@@ -136,6 +144,16 @@ class Safeguards(unittest.TestCase):
         os.kill(self.pid_of(follower), signal.SIGKILL)      # the lab gets no command
         browser.find('.lesson [role=alert]', f'{follower} was ended by signal 9.')
         self.assertEqual([], browser.errors())
+
+    def test_4_a_visitors_purchase_stops_the_lesson(self):
+        self.begin('A cached read', '9, at once')
+        self.steps(2)
+        shop = f'127.0.0.1:{self.demo.port + 1}'
+        self.assertEqual(201, http.request(shop, 'POST', '/v1/orders', {'lines': [{'item': 2, 'quantity': 1}]}).status)
+        self.browser.find('.lesson [role=alert]', 'no part of the lesson: somebody has bought or changed book 2.')
+        self.browser.click('.onward .main', 'Repair and start again')
+        self.browser.find('.choices')
+        self.assertIn('10 in stock', self.steps(1))
 
     def pid_of(self, name):
         pid = self.demo.process.pid

@@ -2,6 +2,7 @@
 import {Refusal, pause, request} from '../common/request';
 import {late_us} from './flow';
 import type {Moment, Recording, SingleRequest} from './recording';
+import {agreedStock} from './situation';
 
 export type Ended = Required<SingleRequest>;
 
@@ -19,20 +20,41 @@ export class Control {
     private first_event?: number; ///< the index of the first event after the call of `watch`
     private own = new Set<number>();
     private sending = 0;
+    private stock?: {min: number; max: number}; ///< of the followed book, as far as the own commands explain it
+    private is_book_changed = false; ///< by somebody else
 
     constructor(readonly recording: Recording, readonly signal: AbortSignal) {}
 
     get now(): Moment { return this.recording.latest.value!; }
 
     /** From now on, a wait throws `Interrupted` after an interruption, or if it lasts for a minute. */
-    watch() { this.first_event = this.recording.events.length; }
+    watch() {
+        this.first_event = this.recording.events.length;
+        this.stock = undefined;
+        this.is_book_changed = false;
+    }
 
-    /** Describes the first event since `watch` that is somebody else's command or an unexpected process exit. */
+    /** The own commands have left the book with so many copies. Throws `Interrupted` if it has another stock. */
+    expectStock(copies: number) {
+        this.stock = {min: copies, max: copies};
+        this.check();
+    }
+
+    /** Throws `Interrupted` if a lookup has shown fewer copies than the own purchases explain. A stale one may show more. */
+    checkLookup(copies: number) {
+        this.is_book_changed ||= copies < (this.stock?.min ?? 0);
+        this.check();
+    }
+
+    /** Describes somebody else's command since `watch`, an unexpected process exit, or somebody else's change of the book. */
     interruption(): string | undefined {
         if (this.first_event === undefined || this.sending > 0) return undefined;
         const event = this.recording.events.slice(this.first_event).find(({command: number, level, text}) =>
             number === undefined ? level === 'error' && /^(was ended by signal|ended with status)/.test(text) : !this.own.has(number));
-        return event && `This is no part of the lesson: ${this.recording.name(event.process)} ${event.text}.`;
+        if (event) return `This is no part of the lesson: ${this.recording.name(event.process)} ${event.text}.`;
+        const copies = agreedStock(this.now);
+        if (this.stock && copies !== undefined) this.is_book_changed ||= copies < this.stock.min || copies > this.stock.max;
+        return this.is_book_changed ? `This is no part of the lesson: somebody has bought or changed book ${this.recording.cluster.book}.` : undefined;
     }
 
     /** The first result of `find` that is not false or undefined. */
@@ -64,6 +86,7 @@ export class Control {
         if (fault) await this.give(fault);
         await this.command(words);
         const ended = await this.answer();
+        this.is_book_changed ||= ended.status === 404; // it is no longer listed
         const stored = ({processes}: Moment) => new Set(processes.flatMap(process => process.catalog?.durable ?? [])).size === 1;
         await this.until(moment => moment.time_ms * 1000 > ended.ended_us + (stored(moment) ? 100_000 : late_us));
         return ended;
@@ -77,6 +100,8 @@ export class Control {
 
     private async give(words: string): Promise<number> {
         this.check();
+        if (this.stock && /^(buy|repeat) /.test(words)) --this.stock.min;
+        if (/^(stock|recover|restart|invalidation) /.test(words)) this.stock = undefined; // a server that starts may show an older stock
         ++this.sending;
         try {
             const {at_us, number} = await command(words);

@@ -51,6 +51,9 @@ function failureOf(problem: unknown): string {
 /** Names such as catalog-1 stay on one line. */
 const unbroken = (text: string) => text.split(/(\w+-\d+)/).map((part, place) => place % 2 === 0 ? part : <span key={place}>{part}</span>);
 
+/** Another button takes the place of the clicked one, and the second click of a double click would press that. */
+const ignoreSecondClick = (event: MouseEvent) => { if (event.detail > 1) event.stopPropagation(); };
+
 function recordedCourse({began_us, steps}: RecordedLesson): Course {
     let taken = 0;
     return {begin: () => Promise.resolve(began_us), next: () => Promise.resolve(steps.slice(0, ++taken))};
@@ -86,10 +89,11 @@ function Steps({player, lesson, recorded, leave, again}: {player: Player; lesson
             else await lab.until(() => player.mode.value !== 'live' || player.now_ms * 1000 >= began_us);
             setPrepared(true);
         });
+        const {bounds} = player;
         if (recorded) player.bounds = {from_ms: recorded.began_us / 1000, to_ms: Math.max(...recorded.steps.map(endOf)) / 1000};
         return () => {
             ending.abort();
-            player.bounds = undefined;
+            player.bounds = bounds;
         };
     }, []);
     const goTo = (steps: number, all = taken) => {
@@ -106,7 +110,7 @@ function Steps({player, lesson, recorded, leave, again}: {player: Player; lesson
     player.recording.latest.use(); // render on new events, to notice an interruption between two steps
     const failure = thrown || (prepared && taken.length < lesson.steps.length && lab.interruption());
     useEffect(() => { if (failure) player.live(); }, [failure]);
-    return <section class="lesson" aria-busy={busy}>
+    return <section class="lesson" aria-busy={busy} onClickCapture={ignoreSecondClick}>
         <h2>{lesson.title}</h2>
         {prepared ? <p class={`question ${done > 0 ? 'asked' : ''}`}>{lesson.question}</p> : <p class="soft">The lesson first repairs all faults.</p>}
         {prepared && done === 0 && <div class="choices" role="group" aria-label="Your guess">
@@ -142,13 +146,13 @@ export function Lessons({player, recorded}: {player: Player; recorded?: Recorded
     const moment = player.recording.latest.use()!;
     const leave = () => {
         setLesson(undefined);
-        if (recorded) player.showCluster(player.now_ms * 1000);
+        if (recorded) player.showCluster(recorded[0]!.began_us);
         else player.live();
     };
     if (lesson)
         return <Steps key={attempt} player={player} lesson={lesson} recorded={recorded?.find(one => one.title === lesson.title)}
             leave={leave} again={() => setAttempt(attempt + 1)} />;
-    return <section class="lessons">
+    return <section class="lessons" onClickCapture={ignoreSecondClick}>
         <p class="soft">{recorded ? 'These lessons are recordings of a real cluster.'
             : 'A lesson stops the customers, repairs all faults, and follows one book.'} The last three leave out a safeguard first.</p>
         <ol>

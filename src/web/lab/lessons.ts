@@ -2,7 +2,7 @@
 import {Interrupted, type Control, type Ended} from './control';
 import {flowOf, rowsOf, type Flow, type Row} from './flow';
 import {exists, groups, withRole, type Message, type Moment, type Process} from './recording';
-import {count, isActive, isDisturbed, milliseconds, needsHealing, preciseMilliseconds, standingOf} from './situation';
+import {agreedStock, count, isDisturbed, milliseconds, needsHealing, preciseMilliseconds, standingOf} from './situation';
 
 export const glossary = {
     cache: 'a frontend’s memory of recent answers',
@@ -17,6 +17,7 @@ export const glossary = {
     stale: 'older than a change that was confirmed before the read began',
     recovery: 'one replica is declared the whole group, whatever it lacks; terms and order numbers then jump ahead',
     key: 'a name that the customer makes up for one purchase',
+    repeat: 'the same purchase, sent again during the wait; this entry sells nothing',
 };
 
 /** The text of a step with the words that it needs, and what the page shows: a flow, a message, or the cluster at some time. */
@@ -55,15 +56,11 @@ const answerIn = (rows: Row[], lab: Control) => rows.filter(row => row.to === la
 const toldIn = (rows: Row[], lab: Control) => answerIn(rows, lab).message![6]!;
 const detoursAt = (lab: Control, moment: Moment) => lab.recording.detours(moment.time_ms * 1000);
 
-/** Until the catalog servers that the leader reaches have the same log, and agree on a stock of at most `stock_max`. */
-function settled(lab: Control, stock_max: number) {
-    return lab.until(moment => {
-        const leader = leaderOf(moment), last = leader?.catalog?.last, stock = leader?.stock;
-        const reached = named(moment, 'catalog').filter(process => isActive(process) && !process.split_off);
-        const agree = reached.every(process => process.ready && process.catalog?.commit === last && process.version === last && process.stock === stock);
-        const counted = moment.purchases.checked?.bought === moment.purchases.confirmed;
-        return stock !== undefined && stock <= stock_max && agree && counted && {stock, leader: leader!, at_us: moment.time_ms * 1000};
-    });
+/** Until the catalog servers agree on this stock. A lower one interrupts the lesson. */
+async function settled(lab: Control, stock: number) {
+    const moment = await lab.until(now => (agreedStock(now) ?? Infinity) <= stock && now.purchases.checked?.bought === now.purchases.confirmed && now);
+    lab.expectStock(stock);
+    return {stock, leader: leaderOf(moment)!, at_us: moment.time_ms * 1000};
 }
 
 /** Waits until every process serves, and gives the book its copies. */
@@ -128,14 +125,22 @@ export function liveCourse(lab: Control, lesson: Lesson, attempts_max = 5): Cour
 async function lookUp(lab: Control, frontend: string) {
     for (;;) {
         const request = await lab.send(`lookup ${frontend}`);
-        if (request.status === 200) return rowsIn(lab, request);
+        if (request.status !== 200) continue;
+        const rows = rowsIn(lab, request);
+        lab.checkLookup(toldIn(rows, lab).stock!);
+        return rows;
     }
 }
 
-/** Waits for a check of the counts that has begun after this call. Throws unless it finds damage of this kind exactly if that is `expected`. */
-async function damage(lab: Control, kind: 'lost' | 'stale' | 'double', expected: boolean) {
+/** The counts of a check that has begun after this call. */
+async function nextCounts(lab: Control) {
     const checkAfter = (after_ms: number) => lab.until(moment => moment.time_ms - moment.purchases.checked!.age_ms > after_ms + 2 && moment);
-    const moment = await checkAfter((await checkAfter(lab.now.time_ms)).time_ms), found = moment.purchases.checked![kind]!;
+    return (await checkAfter((await checkAfter(lab.now.time_ms)).time_ms)).purchases.checked!;
+}
+
+/** Throws unless the next check finds damage of this kind exactly if that is `expected`. */
+async function damage(lab: Control, kind: 'lost' | 'stale' | 'double', expected: boolean) {
+    const found = (await nextCounts(lab))[kind]!;
     if (found > 0 !== expected) throw new Error(`the count "${kind}" is ${found}`);
     return found;
 }
@@ -221,7 +226,9 @@ async function* splitLeader(lab: Control): AsyncGenerator<Outcome, void> {
     yield {message: lost, words: ['log', 'committed'],
         text: `The network splits just as ${old} sends the purchase, entry ${index}. ${old} still believes that it leads. But only its own disk has the entry, so it must not answer.`};
     const request = await lab.answer(), majority = await settled(lab, copies - 1);
-    yield {at_us: majority.at_us, words: ['committed', 'term'],
+    const {last, terms} = majority.leader.catalog!;
+    const repeats = terms.some((term, place) => lab.recording.word('catalog', last - terms.length + 1 + place, term) === 'repeat');
+    yield {at_us: majority.at_us, words: repeats ? ['committed', 'repeat'] : ['committed', 'term'],
         text: `The old leader is alone: its red entry ${index} was never committed, so it has sold nothing. The other two are a majority. They elect ${majority.leader.name}, which sells the book after ${milliseconds((request.ended_us - request.began_us) / 1000)}.`};
     await lab.command('heal');
     const all = await settled(lab, copies - 1);
@@ -260,6 +267,7 @@ const attempter = (lab: Control) => async (words: string, phase: string) => {
         .map(row => ({...row, phase, label: row.message![4] === 0 && row.message![6]!.key ? `buy, key ${row.message![6]!.key}` : row.label}));
     // A busy shop may refuse the only attempt. The lesson would then wait for its sale for ever.
     if (toldIn(rows, lab).is !== 'bought') throw new Error('the shop has sold nothing');
+    if (words.includes('lose-answer')) await nextCounts(lab); // only a check counts this sale
     return rows;
 };
 
@@ -317,7 +325,7 @@ async function* doubleOrder(lab: Control): AsyncGenerator<Outcome, void> {
     const keyed = await attempt('buy frontend-0 lose-answer', 'first try');
     await settled(lab, copies - 1);
     yield {flow: flowOf(lab.recording, keyed), words: ['key'],
-        text: `The book has ${copies} copies again, and the counts begin at 0. Now the customer chooses the key ${keyed[0]!.message![6]!.key}. The shop makes order #${toldIn(keyed, lab).order}, and the answer is lost again.`};
+        text: `The book has ${copies} copies again, and the count “double” begins at 0. Now the customer chooses the key ${keyed[0]!.message![6]!.key}. The shop makes order #${toldIn(keyed, lab).order}, and the answer is lost again.`};
     const again = await attempt('repeat frontend-0', 'second try'), once = await settled(lab, copies - 1), none = await damage(lab, 'double', false);
     yield {flow: flowOf(lab.recording, [...keyed, ...again], ['second try']),
         text: `The catalog knows this key. It sells nothing, and names order #${toldIn(again, lab).order} again; ${once.stock} copies are left. The count “double” is ${none}.`};

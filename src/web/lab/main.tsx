@@ -25,7 +25,7 @@ const damages = [
 /** The promises, compared with the shop's data. */
 function Counts({moment: {purchases: {confirmed, checked}}}: {moment: Moment}) {
     return <dl class="counts">
-        <div title="purchases that the shop has confirmed to customers"><dt>bought</dt><dd>{count(checked?.bought ?? confirmed)}</dd></div>
+        <div title="purchases that the shop has confirmed, or has made for a customer who waits no longer"><dt>bought</dt><dd>{count(checked?.bought ?? confirmed)}</dd></div>
         <div title="copies that are gone from the stock"><dt>sold</dt><dd>{checked ? count(checked.sold) : '–'}</dd></div>
         {damages.map(([kind, title]) => <div key={kind} title={title} class={checked?.[kind] ? 'wrong' : 'right'}>
             <dt>{kind}</dt><dd>{checked?.[kind] === undefined ? '–' : count(checked[kind])}</dd>
@@ -159,6 +159,7 @@ const recording = new Recording(cluster);
 const player = new Player(recording, cluster.replay);
 if (recorded) {
     recording.add(recorded.lines);
+    player.bounds = {from_ms: recorded.opened_ms, to_ms: recorded.lessons[0]!.began_us / 1000};
     player.playPart(recorded.opened_ms * 1000, recorded.lessons[0]!.began_us, 1, () => player.showCluster(recorded.lessons[0]!.began_us));
 } else void recording.follow(() => player.arrived());
 if (cluster.exports) void exportLessons(recording, progress => render(<p class="opening" role="status">{progress}</p>, page));

@@ -21,6 +21,7 @@ export const looks: Look[] = [
 /** The words in the cells of a log. */
 export const entryMeanings: Record<string, string> = {
     buy: 'a purchase',
+    repeat: 'a purchase with the key of an earlier entry, so it sells nothing',
     edit: 'a change of a book',
     leader: 'the first entry of a new leader',
     config: 'a change of the group',
@@ -46,9 +47,10 @@ function refusalReason(recording: Recording, [at_us, voter, , , , , contents]: M
 
 type Words = [label: string, contents: string];
 
-function entriesWords({first, last, term, commit, entries = []}: Required<Contents>): Words {
+function entriesWords(recording: Recording, {group, first, last, term, commit, entries = []}: Required<Contents>): Words {
+    const words = entries.map(([of_term], place) => recording.word(group, last - entries.length + 1 + place, of_term)!);
     const range = first === last ? `entry ${count(last)}` : `entries ${count(first)} to ${count(last)}`;
-    const what = first === last ? entryMeanings[entries[0]![1]] : `${last - first >= entries.length ? '…, ' : ''}${entries.map(([, word]) => word).join(', ')}`;
+    const what = first === last ? entryMeanings[words[0]!] : `${last - first >= entries.length ? '…, ' : ''}${words.join(', ')}`;
     return [`store ${range}`, `Store ${range} (${what}). I lead in term ${term}, and the entries up to ${count(commit)} are committed.`];
 }
 
@@ -71,7 +73,7 @@ function wordsOf(recording: Recording, message: Message, c: Required<Contents>):
         `Book ${c.book} has ${count(c.stock)} copies in stock.${c.cached ? ' This answer is from my cache.' : ''}`];
     case 'invalidate': return invalidationWords(c);
     case 'invalidated': return ['dropped', 'I have dropped those answers, and will show nothing older than that entry.'];
-    case 'entries': return entriesWords(c);
+    case 'entries': return entriesWords(recording, c);
     case 'heartbeat': return ['heartbeat', `I still lead in term ${c.term}. The entries up to ${count(c.commit)} are committed.`];
     case 'stored': return ['stored', `My disk has your log up to entry ${count(c.index)}. My term is ${c.term}.`];
     case 'mismatch': return ['does not fit', `Refused: this does not fit my log or my term, ${c.term}. Our logs may agree up to entry ${count(c.index)}.`];

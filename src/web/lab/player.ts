@@ -19,7 +19,7 @@ export class Player {
     row = signal<Row | undefined>(undefined);       ///< the one of `flow` that somebody has chosen
     now_ms = 0;
     bare = false; ///< the cluster is shown without messages
-    bounds?: {from_ms: number; to_ms: number}; ///< the time span of a recorded lesson; playing and stepping stay within it
+    bounds?: {from_ms: number; to_ms: number}; ///< of a recorded lesson, or of the opening before the lessons; the page shows no other time
     private present = 0; ///< performance.now() minus the time of the recording
     private drawn = performance.now();
     private part?: {end_ms: number; ended: () => void};

@@ -64,6 +64,9 @@ export interface Happening {
     text: string;
 }
 
+/** An entry of a log, with a hash of each purchase's key. */
+type Entry = [term: number, word: string, ...keys: number[]];
+
 /** src/bookstorectl/lab/demo/demo_contents.cpp says which message has which members. */
 export interface Contents {
     is?: string;
@@ -84,7 +87,7 @@ export interface Contents {
     last?: number;
     last_term?: number;
     commit?: number;
-    entries?: [term: number, word: string][]; ///< the last ones
+    entries?: Entry[]; ///< the last ones
     count?: number;
     pre?: boolean;
     candidate?: number;
@@ -144,6 +147,7 @@ export class Recording {
     readonly lines: string[] = []; ///< the moments as JSON
     private parsed = new Map<number, Moment>(); ///< a few: all of them would take a lot of memory
     private words = new Map<string, string>();  ///< of log entries
+    private purchases: {index: number; term: number; keys: number[]}[] = []; ///< the latest ones in the catalog's newest log
 
     constructor(readonly cluster: Cluster) {
         this.customers = cluster.customers ?? cluster.processes.length;
@@ -183,9 +187,6 @@ export class Recording {
             const {running, paused, connected, split_off, cut, delay_ms} = commanded ? next.processes[number]! : process;
             return {...process, running, paused, connected, split_off, cut, delay_ms};
         });
-        // An election can be over before a moment shows that the killed process has ended.
-        for (const {at_us, process, text} of [...before.events, ...next.events])
-            if (text === 'was killed' && at_us <= time_us) processes[process!]!.running = false;
         for (const [at_us, number, part, members] of [...next.changes, ...this.moment(index + 2)?.changes ?? []]) {
             const process = processes[number];
             if (process && at_us <= time_us && part !== 'refusal') Object.assign(process, {[part]: {...process[part], ...members}});
@@ -248,6 +249,17 @@ export class Recording {
         return moment;
     }
 
+    /** A purchase that is sent again may get a second entry, which sells nothing. Its word is "repeat". */
+    private addEntry(group: Group, index: number, [term, word, ...keys]: Entry) {
+        const name = `${group} ${index} ${term}`, purchases_max = 100;
+        if (this.words.has(name)) return;
+        // An entry of a later term replaces the one at its index, and all after that.
+        if (group === 'catalog') this.purchases = this.purchases.filter(one => one.index < index || one.term >= term).slice(-purchases_max);
+        const is_known = (key: number) => this.purchases.some(one => one.index < index && one.keys.includes(key));
+        this.words.set(name, keys.length > 0 && keys.every(is_known) ? 'repeat' : word);
+        if (keys.length > 0) this.purchases.push({index, term, keys});
+    }
+
     add(lines: string[]) {
         for (const line of lines) {
             const moment = this.parse(this.lines.length, line);
@@ -256,7 +268,7 @@ export class Recording {
             this.confirmed.push(moment.purchases.confirmed);
             this.events.push(...moment.events);
             for (const {group, last, entries} of moment.messages.flatMap(message => message[6] ?? []))
-                entries?.forEach(([term, word], place) => this.words.set(`${group} ${last! - entries.length + 1 + place} ${term}`, word));
+                entries?.forEach((entry, place) => this.addEntry(group!, last! - entries.length + 1 + place, entry));
         }
         if (lines.length > 0) this.latest.value = this.moment(this.lines.length - 1);
     }

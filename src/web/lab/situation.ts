@@ -62,6 +62,13 @@ export function standingOf(processes: Process[], group: Group): Standing {
     return {voters, together, majority, leader, believer: members.find(process => process !== leader && ledTerm(process, group) !== undefined)};
 }
 
+/** The stock of the followed book, if the catalog servers that the leader reaches have applied the same log. */
+export function agreedStock({processes}: Moment): number | undefined {
+    const {leader} = standingOf(processes, 'catalog'), last = leader?.catalog?.last, stock = leader?.stock;
+    const reached = withRole(processes, 'catalog').filter(process => isActive(process) && !process.split_off);
+    return reached.every(process => process.ready && process.catalog?.commit === last && process.version === last && process.stock === stock) ? stock : undefined;
+}
+
 /** In one or two words; nothing for a process without a fault. */
 export function faultOf(process: Process): string | undefined {
     if (!process.running) return 'dead';

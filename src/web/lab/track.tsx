@@ -6,18 +6,22 @@ import {milliseconds} from './situation';
 
 const shortest_ms = 60_000;
 
+/** The times at both ends of the chart. */
+const spanOf = ({bounds, recording}: Player) => bounds ?? {from_ms: 0, to_ms: Math.max(recording.last_ms, shortest_ms)};
+
 function drawChart(canvas: HTMLCanvasElement, player: Player) {
     const {recording} = player, pen = canvas.getContext('2d')!, style = getComputedStyle(canvas);
     const width = canvas.clientWidth, height = canvas.clientHeight, rem = parseFloat(style.fontSize);
     canvas.width = Math.round(width * devicePixelRatio);
     canvas.height = Math.round(height * devicePixelRatio);
     pen.scale(devicePixelRatio, devicePixelRatio);
-    const length_ms = Math.max(recording.last_ms, shortest_ms);
+    const {from_ms, to_ms} = spanOf(player), length_ms = to_ms - from_ms;
     const bar_width = 0.3 * rem, bars = Math.max(1, Math.floor(width / bar_width));
     const step_ms = Math.max(length_ms / bars, 300);
     const confirmed = (time_ms: number) => recording.confirmed[recording.index(time_ms)] ?? 0;
     const counts: number[] = [];
-    for (let time = 0; time + step_ms <= recording.last_ms; time += step_ms) counts.push(Math.max(0, confirmed(time + step_ms) - confirmed(time)));
+    for (let time = from_ms; time + step_ms <= Math.min(to_ms, recording.last_ms); time += step_ms)
+        counts.push(Math.max(0, confirmed(time + step_ms) - confirmed(time)));
     const highest = Math.max(...counts, 1), base = height - 0.2 * rem, room = height - 1.1 * rem;
     pen.fillStyle = style.getPropertyValue('--purchase');
     pen.globalAlpha = 0.75;
@@ -29,20 +33,20 @@ function drawChart(canvas: HTMLCanvasElement, player: Player) {
     pen.fillStyle = style.getPropertyValue('--soft');
     pen.font = `${0.9 * rem}px ${style.fontFamily}`;
     pen.textAlign = 'right';
-    if (recording.last_ms < 0.8 * length_ms) pen.fillText('purchases over time', width, base - 0.5 * rem);
+    if (recording.last_ms < 0.8 * to_ms) pen.fillText('purchases over time', width, base - 0.5 * rem);
     pen.fillStyle = style.getPropertyValue('--line');
     pen.fillRect(0, base, width, 1);
     for (const {at_us, level} of recording.events) {
-        if (level !== 'action' && level !== 'repair') continue;
+        if ((level !== 'action' && level !== 'repair') || at_us / 1000 < from_ms) continue;
         pen.fillStyle = style.getPropertyValue(level === 'action' ? '--bad' : '--good');
-        const x = ((at_us / 1000) * width) / length_ms;
+        const x = ((at_us / 1000 - from_ms) * width) / length_ms;
         pen.fillRect(x, 0, 0.12 * rem, base);
         pen.beginPath();
         if (level === 'action') for (const [right, down] of [[0, 0], [0.7, 0.35], [0, 0.7]] as const) pen.lineTo(x + right * rem, down * rem);
         else pen.arc(x + 0.06 * rem, 0.35 * rem, 0.35 * rem, 0, 2 * Math.PI);
         pen.fill();
     }
-    const now = Math.min((player.now_ms * width) / length_ms, width - 0.1 * rem);
+    const now = Math.min(((player.now_ms - from_ms) * width) / length_ms, width - 0.1 * rem);
     pen.fillStyle = style.color;
     pen.fillRect(now - 0.08 * rem, 0, 0.16 * rem, height);
 }
@@ -60,7 +64,8 @@ export function Track({player, shown}: {player: Player; shown: (message: Message
     const seek = (event: PointerEvent) => {
         if (event.type === 'pointermove' && event.buttons === 0) return;
         const {left, width} = canvas.current!.getBoundingClientRect();
-        player.seek(((event.clientX - left) / width) * Math.max(player.recording.last_ms, shortest_ms));
+        const {from_ms, to_ms} = spanOf(player), share = Math.max(0, Math.min((event.clientX - left) / width, 1));
+        player.seek(from_ms + share * (to_ms - from_ms));
         drawChart(canvas.current!, player);
     };
     const moves = mode !== 'stopped';

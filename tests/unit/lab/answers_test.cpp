@@ -73,6 +73,32 @@ TEST_CASE("a sale without an answer is known, so that its copy hides no lost ord
     CHECK(answers.doubled() == 0);
 }
 
+TEST_CASE("a sale for which nobody waits counts as bought, once") {
+    Answers answers;
+    answers.begin_purchase("a", 2);
+    answers.begin_purchase("b", 2);
+    answers.sold("a", 1);
+    answers.stop_waiting("a");
+    answers.stop_waiting("b");
+    CHECK(answers.bought() == 1);
+    answers.shown(2, "b");
+    answers.confirmed("a", 1, "a");
+    CHECK(answers.bought() == 2);
+    CHECK(answers.unheard() == 0);
+}
+
+TEST_CASE("a reset counts a double order as bought, and a lost one as never made") {
+    Answers answers;
+    answers.begin_purchase("a", 2);
+    answers.sold("a", 1);
+    answers.confirmed("a", 2, "made up");
+    answers.reset();
+    CHECK(answers.bought() == 2);
+    answers.reset(1);
+    CHECK(answers.bought() == 1);
+    CHECK(answers.unheard() == 0);
+}
+
 TEST_CASE("a double order is a fault unless a safeguard was left out, and other damage always is") {
     using ctl::demo::Counts;
     CHECK(Counts{.bought = 3, .sold = 4, .under_way = 1}.are_sound(false));

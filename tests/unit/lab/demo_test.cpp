@@ -210,6 +210,18 @@ TEST_CASE("a purchase shows its contents, but not its whole key") {
     CHECK(seen.contents.at("first") == 5);
     CHECK(seen.contents.at("last") == 24);
     CHECK(seen.contents.at("entries").as_array().size() == 8);
+
+    const auto entry_of = [&](std::string key) {
+        const shop::CatalogCommand sell = shop::Sell{std::move(key), {{shop::ItemId{3}}}};
+        append.entries = {
+            {consensus::LogIndex{5}, consensus::Term{2}, consensus::EntryKind::command,
+             std::make_shared<const std::string>(replication::encode_commands({shop::encode(sell)}))}};
+        seen.reader.read(true, raft(append));
+        return seen.contents.at("entries").at(0);
+    };
+    CHECK(entry_of("0123456789a").at(1) == "buy");
+    CHECK(entry_of("0123456789a") == entry_of("0123456789a"));
+    CHECK(entry_of("0123456789a") != entry_of("0123456789b"));
 }
 
 TEST_CASE("the trace of a process tells what it believes, also after its end") {

@@ -24,6 +24,7 @@ void Answers::sold(const std::string& name, std::uint64_t order) {
     Purchase& purchase = purchases_.at(name);
     const bool is_first = !std::exchange(purchase.has_order, true);
     if (is_first) ++ordered_;
+    if (is_first && !purchase.is_awaited) ++bought_;
     if (!orders_.insert(order).second) return;
     if (!is_first) ++doubled_;
     std::uint64_t& due = versions_[purchase.book].due;
@@ -32,9 +33,14 @@ void Answers::sold(const std::string& name, std::uint64_t order) {
 
 void Answers::confirmed(const std::string& name, std::uint64_t order, const std::string& key) {
     sold(name, order);
-    ++confirmed_;
+    stop_waiting(name);
     shown(order, key);
     keys_[order] = key;
+}
+
+void Answers::stop_waiting(const std::string& name) {
+    Purchase& purchase = purchases_.at(name);
+    if (std::exchange(purchase.is_awaited, false) && purchase.has_order) ++bought_;
 }
 
 void Answers::shown(std::uint64_t order, const std::string& key) {
@@ -43,7 +49,9 @@ void Answers::shown(std::uint64_t order, const std::string& key) {
     if (has_purchase(key)) sold(key, order); // its answer may never come
 }
 
-void Answers::reset() {
+void Answers::reset(std::uint64_t lost) {
+    ordered_ = ordered_ + doubled_ - lost;
+    bought_ = bought_ + doubled_ - lost;
     for (const std::uint64_t order : std::exchange(replaced_, {}))
         keys_.erase(order);
     versions_.clear();

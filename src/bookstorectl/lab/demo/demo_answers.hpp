@@ -13,7 +13,7 @@ namespace bookstore::ctl::demo {
 
 /// The customers' record compared with the shop's data. A purchase is one copy of one book.
 struct Counts {
-    std::uint64_t bought = 0;    ///< purchases that the shop has confirmed to a customer
+    std::uint64_t bought = 0;    ///< see Answers::bought()
     std::uint64_t sold = 0;      ///< copies that the catalog has sold to them
     std::uint64_t under_way = 0; ///< purchases without an answer: perhaps sold already
     std::uint64_t lost = 0;      ///< confirmed, but the shop does not know them
@@ -43,21 +43,26 @@ public:
     bool has_purchase(const std::string& name) const { return purchases_.contains(name); }
     /// The shop has answered an attempt with this order, even if the answer was then lost.
     void sold(const std::string& name, std::uint64_t order);
-    /// The customer has the answer to `name`: this order, which has this key. Call once for each name.
+    /// The customer has the answer to `name`: this order, which has this key.
     void confirmed(const std::string& name, std::uint64_t order, const std::string& key);
+    /// The customer waits no longer for an answer to `name`. If it has or gets an order, it counts as bought.
+    void stop_waiting(const std::string& name);
     /// An order server shows this order with this key.
     void shown(std::uint64_t order, const std::string& key);
     bool has_order(std::uint64_t order) const { return orders_.contains(order); }
 
+    /// Purchases that have an order, and whose customer has the answer or waits no longer.
+    std::uint64_t bought() const { return bought_; }
     std::uint64_t stale() const { return stale_; }
     /// Orders beyond the first of each purchase.
     std::uint64_t doubled() const { return doubled_; }
     /// Confirmed orders whose number the shop has given to another key.
     std::uint64_t replaced() const { return replaced_.size(); }
-    /// Purchases that have an order, but whose customer has no answer.
-    std::uint64_t unheard() const { return ordered_ - confirmed_; }
+    /// Purchases that have an order, but whose customer still waits.
+    std::uint64_t unheard() const { return ordered_ - bought_; }
     /// The damage so far is forgotten, and so are the versions: a recovered shop may show older ones.
-    void reset();
+    /// Double orders count as bought from now on, and `lost` purchases no longer do.
+    void reset(std::uint64_t lost = 0);
 
 private:
     struct Versions {
@@ -66,7 +71,7 @@ private:
     struct Purchase {
         std::uint64_t book = 0;
         std::uint64_t version_before = 0; ///< the highest that was seen before the first attempt
-        bool has_order = false;
+        bool has_order = false, is_awaited = true;
     };
 
     std::map<std::uint64_t, Versions> versions_; ///< by book
@@ -74,7 +79,7 @@ private:
     std::set<std::uint64_t> orders_, replaced_;
     std::map<std::uint64_t, std::string> keys_; ///< of confirmed orders, by number
     std::uint64_t stale_ = 0, doubled_ = 0;
-    std::uint64_t ordered_ = 0, confirmed_ = 0; ///< purchases
+    std::uint64_t ordered_ = 0, bought_ = 0; ///< purchases
 };
 
 } // namespace bookstore::ctl::demo

@@ -83,27 +83,33 @@ Contents book_contents(const boost::json::value& body) {
     return contents.contains("book") ? contents : Contents();
 }
 
-/// One word for an entry of a log: that of its most important command.
-std::string_view entry_word(std::string_view group, const consensus::Entry& entry) {
-    if (entry.kind == consensus::EntryKind::noop) return "leader";
-    if (entry.kind == consensus::EntryKind::configuration) return "config";
-    std::string_view word = "note";
+/// Null for another command than a purchase.
+const shop::Sell* purchase_in(const shop::CatalogCommand& command) {
+    const auto* at_total = std::get_if<shop::SellAtTotal>(&command);
+    return at_total != nullptr ? &at_total->sell : std::get_if<shop::Sell>(&command);
+}
+
+/// The term of a log's entry, the word for its most important command, and a hash of each purchase's key.
+boost::json::array entry_contents(std::string_view group, const consensus::Entry& entry) {
+    if (entry.kind == consensus::EntryKind::noop) return {number(entry.term), "leader"};
+    if (entry.kind == consensus::EntryKind::configuration) return {number(entry.term), "config"};
+    boost::json::array shown{number(entry.term), "note"};
     const auto commands = replication::read_views(*entry.payload).value_or(std::vector<std::string_view>());
     for (const std::string_view bytes : commands) {
         if (group == "order") {
             const auto command = shop::decode_order_command(bytes);
-            if (command && std::holds_alternative<shop::FollowJournal>(*command)) return "record";
+            if (command && std::holds_alternative<shop::FollowJournal>(*command)) shown[1] = "record";
         } else if (const auto command = shop::decode_catalog_command(bytes)) {
-            if (std::holds_alternative<shop::Sell>(*command) ||
-                std::holds_alternative<shop::SellAtTotal>(*command))
-                return "buy";
+            if (const shop::Sell* sell = purchase_in(*command))
+                shown.emplace_back(static_cast<std::uint32_t>(std::hash<std::string>{}(sell->key)));
             if (std::holds_alternative<shop::EditBook>(*command) ||
                 std::holds_alternative<shop::Update>(*command) ||
                 std::holds_alternative<shop::ChangeStock>(*command))
-                word = "edit";
+                shown[1] = "edit";
         }
     }
-    return word;
+    if (shown.size() > 2) shown[1] = "buy";
+    return shown;
 }
 
 Contents append_contents(std::string_view group, const consensus::AppendRequest& append) {
@@ -114,7 +120,7 @@ Contents append_contents(std::string_view group, const consensus::AppendRequest&
     contents["last"] = number(append.entries.back().index);
     boost::json::array entries;
     for (const auto& entry : std::span(append.entries).last(std::min(listed_max, append.entries.size())))
-        entries.push_back(boost::json::array{number(entry.term), entry_word(group, entry)});
+        entries.push_back(entry_contents(group, entry));
     contents["entries"] = std::move(entries);
     return contents;
 }
@@ -124,8 +130,7 @@ Contents proposal_contents(std::string_view payload) {
     if (!commands) return {};
     const auto command = shop::decode_catalog_command(commands->front());
     if (!command) return {};
-    const auto* at_total = std::get_if<shop::SellAtTotal>(&*command);
-    const auto* sell = at_total != nullptr ? &at_total->sell : std::get_if<shop::Sell>(&*command);
+    const shop::Sell* sell = purchase_in(*command);
     return sell == nullptr ? Contents() : purchase_contents(sell->key, sell->lines, commands->size());
 }
 

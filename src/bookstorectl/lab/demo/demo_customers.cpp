@@ -109,6 +109,11 @@ void Customers::count_purchase(const std::string& name, ItemId item) {
     if (answers_.begin_purchase(name, number(item))) ++started_;
 }
 
+void Customers::follow(const std::string& name) {
+    if (!followed_.empty() && followed_ != name) answers_.stop_waiting(followed_);
+    followed_ = name;
+}
+
 void Customers::confirmed(const http::Response& response, const std::string& name) {
     if (response.status == 409 || response.status == 404) { // sold out, or unlisted in the back office
         --started_;
@@ -116,7 +121,6 @@ void Customers::confirmed(const http::Response& response, const std::string& nam
     }
     require_success(response);
     const auto made = parse<Order>(response);
-    ++bought_;
     answers_.confirmed(name, number(made.number), made.key);
 }
 
@@ -137,7 +141,7 @@ awaitable<bool> Customers::check() {
     while (!waiting_since_.empty() && context_.scheduler.now() < began + quiet_wait_max)
         co_await context_.pause(base::milliseconds(2));
     // The shop's number must contain everything that was confirmed or on order before it was read.
-    const std::uint64_t bought = bought_, others_before = others_, doubled = answers_.doubled();
+    const std::uint64_t bought = answers_.bought(), others_before = others_, doubled = answers_.doubled();
     const std::uint64_t due = bought + doubled + answers_.unheard() + others_before;
     const bool resets = resets_;
     std::uint64_t sold = 0;
@@ -161,7 +165,7 @@ awaitable<bool> Customers::check() {
     Counts counts;
     counts.bought = bought;
     counts.sold = std::clamp(bought, excess(sold, others_), excess(sold, others_before));
-    counts.under_way = started - bought;
+    counts.under_way = excess(started, bought);
     counts.lost = std::max(excess(due, sold), answers_.replaced());
     counts.extra = lasting(excess(sold, started + answers_.doubled() + others_));
     counts.stale = answers_.stale();
@@ -172,16 +176,13 @@ awaitable<bool> Customers::check() {
     co_return true;
 }
 
-/// A lost purchase was never made, and a second order is that of another person.
+/// A lost purchase was never made, and a second order is a purchase of its own.
 void Customers::accept_damage() {
     const std::uint64_t lost = std::min(counts_.lost, counts_.bought);
-    bought_ -= lost;
-    started_ -= lost;
-    others_ += answers_.doubled();
-    counts_.bought -= lost;
-    counts_.sold -= std::min(counts_.doubled, counts_.sold);
+    started_ = started_ + answers_.doubled() - lost;
+    counts_.bought = counts_.bought + counts_.doubled - lost;
     counts_.lost = counts_.stale = counts_.doubled = 0;
-    answers_.reset();
+    answers_.reset(lost);
     damage_allowed_ = resets_ = false;
 }
 

@@ -36,7 +36,10 @@ public:
     /// Between start() and stop().
     bool is_open() const { return started_visits_ && !stopped_; }
     /// No new requests while they rest. Customers who wait for an answer continue, and so does the check.
-    void rest(bool rests) { resting_ = rests; }
+    void rest(bool rests) {
+        resting_ = rests;
+        if (!rests) follow({});
+    }
     bool resting() const { return resting_; }
     /// Whether a lookup, a purchase or a delivery is under way.
     bool active() const { return active_ > 0; }
@@ -50,7 +53,9 @@ public:
                                                                  base::Duration time);
     /// A purchase is sent, perhaps again. `name` is its key, unless it is sent without one.
     void count_purchase(const std::string& name, shop::ItemId item);
-    /// It has an answer. Call once for each name. Throws CommandFailed for an unexpected one.
+    /// `name` is the single purchase that people follow; empty: none. Nobody waits for the one before it.
+    void follow(const std::string& name);
+    /// A purchase has an answer. Call once for each name. Throws CommandFailed for an unexpected one.
     void confirmed(const http::Response& response, const std::string& name);
     /// The same for each further answer, and for one that was lost.
     void count_order(const std::string& name, std::uint64_t order) { answers_.sold(name, order); }
@@ -64,7 +69,7 @@ public:
     void reset_counts() { resets_ = true; }
 
     const Counts& counts() const { return counts_; }
-    std::uint64_t bought() const { return bought_; }
+    std::uint64_t bought() const { return answers_.bought(); }
     /// The longest wait among the customers who are still waiting.
     base::Duration longest_wait() const;
     /// The longest time that an answered purchase has taken since the last call.
@@ -101,7 +106,8 @@ private:
     std::size_t active_ = 0;       ///< customers with a request under way
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 
-    std::uint64_t started_ = 0, bought_ = 0;
+    std::uint64_t started_ = 0;
+    std::string followed_;
     std::multiset<base::TimePoint> waiting_since_; ///< purchases without an answer
     base::Duration slowest_{};
     Answers answers_;

@@ -47,6 +47,7 @@ boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
 
     const bool buys = request.kind == SingleRequest::Kind::buy;
     if (buys) customers_.count_purchase(request.key, ItemId{followed_book});
+    if (request.kind != SingleRequest::Kind::lookup) customers_.follow(request.key);
     network_.set_trap(request.trap);
     latest_.began = scheduler.now();
     int status = 0;
