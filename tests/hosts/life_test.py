@@ -70,7 +70,7 @@ def answer_yes(host, block):
 
 
 def replicas():
-    return json.loads(on(1, 'bookstorectl --output=json status'))['replicas']
+    return json.loads(on(1, 'bookstorectl --output=json status', status=None))['replicas']
 
 
 class Life(DomainTest):

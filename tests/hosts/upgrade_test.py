@@ -30,7 +30,7 @@ def packages_of(commit, folder):
 
 
 def feature_levels():
-    return [group['feature_level'] for group in json.loads(on(1, 'bookstorectl --output=json status'))['groups']]
+    return [group['feature_level'] for group in json.loads(on(1, 'bookstorectl --output=json status', status=None))['groups']]
 
 
 class Upgrade(unittest.TestCase):
