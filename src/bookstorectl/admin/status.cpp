@@ -196,16 +196,18 @@ std::string show_missing(const std::vector<std::string>& missing, const std::set
     return out;
 }
 
+/// A frontend without a lease may be cut off. Its status then shows a healthy shop as down.
+bool lacks_lease(const json::value& status) {
+    return find_member<bool>(member_or_default<json::value>(status, "lease"), "live") == false;
+}
+
 /// The status of a frontend, with the states that the processes have just given themselves: a frontend learns
 /// of a change only at its next heartbeat.
 json::object current_status(const Context& context, const std::vector<ReplicaAddress>& processes,
-                            const findings::Facts& facts) {
-    // A frontend without a lease may be cut off, and then shows a healthy shop as down.
+                            const findings::Facts& facts, const std::set<std::string>& absent) {
     const auto rank = [&](const findings::Process& one) {
-        return std::tuple(
-            one.status.is_object(),
-            member_or_default<bool>(member_or_default<json::value>(one.status, "lease"), "live"),
-            std::ranges::contains(context.options.endpoints, one.endpoint));
+        return std::tuple(one.status.is_object(), !lacks_lease(one.status),
+                          std::ranges::contains(context.options.endpoints, one.endpoint));
     };
     const json::value& best = std::ranges::max_element(facts.processes, {}, rank)->status;
     json::object status = best.is_object() ? best.get_object() : json::object();
@@ -227,6 +229,11 @@ json::object current_status(const Context& context, const std::vector<ReplicaAdd
         row["leader"] = findings::leader_of(facts, address.role) == &process;
         replicas.push_back(std::move(row));
     }
+
+    const auto missing =
+        absent.empty() ? findings::find_missing(facts) : findings::find_missing_without(facts, absent);
+    status["whole"] = findings::find_missing(facts).empty();
+    status["missing"] = json::array(missing.begin(), missing.end());
     return status;
 }
 
@@ -253,23 +260,43 @@ std::set<std::string> absent_processes(const Options& options, const findings::F
     return absent;
 }
 
+/// The frontend asks the processes, so this host need not reach them.
+awaitable<json::object> ask_frontend(Context& context) {
+    auto request = request_to(http::Verb::get, "/v1/status");
+    request.headers.emplace_back("Cache-Control", "no-cache");
+    for (std::size_t asked = 1;; ++asked) {
+        const http::Response response = co_await context.shop.send(request, Repeat::always);
+        require_success(response);
+        json::object status = with_json(response, [](const json::value& answer) {
+            answer.at("replicas").as_array();
+            return answer.as_object();
+        });
+        status.emplace("missing", json::array{"this frontend's release cannot tell; add --config"});
+        if (!lacks_lease(status) || asked == context.shop.endpoint_count()) co_return status;
+        context.shop.prefer_next();
+    }
+}
+
 struct ShownStatus {
     std::string text;
     bool is_good = false; ///< the shop is whole, or can spare the processes of --without
 };
 
 awaitable<ShownStatus> read_status(Context& context) {
-    const auto processes = co_await find_processes(context);
-    if (processes.empty()) throw CommandFailed("the shop names no process");
-    const findings::Facts facts = co_await ask_processes(
-        context, processes, std::min<base::Duration>(context.options.timeout, answer_time_max));
-    const std::set<std::string> absent = absent_processes(context.options, facts);
-    const auto missing =
-        absent.empty() ? findings::find_missing(facts) : findings::find_missing_without(facts, absent);
+    json::value status;
+    std::set<std::string> absent;
+    if (context.options.config.empty() && !context.options.has("without")) {
+        status = co_await ask_frontend(context);
+    } else {
+        const auto processes = co_await find_processes(context);
+        if (processes.empty()) throw CommandFailed("the shop names no process");
+        const base::Duration time = std::min<base::Duration>(context.options.timeout, answer_time_max);
+        const findings::Facts facts = co_await ask_processes(context, processes, time);
+        absent = absent_processes(context.options, facts);
+        status = current_status(context, processes, facts, absent);
+    }
 
-    json::object status = current_status(context, processes, facts);
-    status["whole"] = findings::find_missing(facts).empty();
-    status["missing"] = json::array(missing.begin(), missing.end());
+    const auto missing = member_or_default<std::vector<std::string>>(status, "missing");
     if (context.json()) co_return ShownStatus{serialize(status) + "\n", missing.empty()};
     co_return ShownStatus{show_status(status, context.style) + "\n" +
                               show_missing(missing, absent, context.style),
@@ -343,9 +370,9 @@ const Command status_command{
         "processes\n"
         "whose replica lines differ from the members, which version each process runs while they differ,\n"
         "the frontend's cache, and the findings.\n"
-        "\nThe shop is whole when every process serves, and every replica and tie-breaker votes. The "
-        "command\n"
-        "asks each process itself, so it must reach their ports. With --config it needs no frontend.\n"
+        "\nThe shop is whole when every process serves, and every replica and tie-breaker votes. Wait for\n"
+        "that before you stop or wipe the next process. With --config or --without, the command asks each\n"
+        "process itself, and so must reach their ports; otherwise a frontend asks them.\n"
         "\nExit status: 0 the shop is whole, or would sell --without those processes; 1 otherwise.\n",
     .options = status_options,
     .run = &status,

@@ -159,6 +159,7 @@ std::vector<http::Route> FrontendNode::routes() {
     web_routes(routes, context_, settings_);
     routes.of(journal_)(get, "/v1/journal", {administrator}, &JournalHandler::answer);
     routes.of(events_)(get, "/v1/events", {internal}, &EventFeed::respond);
+    routes.of(watcher_)(get, "/v1/status", {internal}, &Watcher::status_page);
     routes.of(watcher_)(get, "/v1/findings", {open}, &Watcher::answer); // it checks the public's credentials
 
     const auto route = routes.of(*this);
@@ -178,8 +179,6 @@ std::vector<http::Route> FrontendNode::routes() {
     route(get, "/heartbeat", for_heartbeat, [this](Request&) {
         return heartbeat_response(context_.config, replication::Status(), readiness().ready);
     });
-    route(get, "/v1/status", {internal},
-          [this](Request&) { return http::json_response(watcher_.status_page()); });
     route(get, "/openapi.json", {open},
           [](Request&) { return http::json_response(std::string(openapi_json)); });
     for (http::Route& each : routes.all) {

@@ -77,7 +77,8 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
 /// An isolated host cannot tell whether the others are down, so it must not advise replacing them.
 std::string remedy_for_silence(const Facts& facts, const Process& process, const BadLinks& links) {
     std::string start = "on its host, " + command_to("start", facts, process);
-    if (net::is_loopback(process.endpoint)) return start;
+    if (net::is_loopback(process.endpoint))
+        return start + "; if it runs, it is paused or disconnected, so resume it instead";
     for (const std::string& host : links.isolated) {
         const auto answers_elsewhere = [&](const Process& one) {
             return one.failure.empty() && one.endpoint.host != host;

@@ -197,25 +197,42 @@ TEST_CASE("status shows the replicas, and which differ", "[ctl][commands]") {
     FakeShop shop(
         answers(200, "{\"replicas\":[" + replica(0, "up", "true", "aa") + "," +
                          replica(1, "up", "false", "bb") + "," + replica(2, "down", "false", "cc") +
-                         R"(],"cache":{"hits":3,"misses":1,"entries":2,"bytes":1025,"invalidations":4}})"));
+                         R"(],"cache":{"hits":3,"misses":1,"entries":2,"bytes":1025,"invalidations":4},)" +
+                         R"("frontend":{"address":"h:9"},"missing":["catalog-2 does not answer"]})"));
     const Ran ran = at(shop.address(), {"status"});
-    CHECK(ran.status == 0);
+    CHECK(ran.status == 1);
     CHECK(ran.out ==
-          "The shop as " + shop.address() +
-              " sees it\n"
-              "ROLE     ID  ADDRESS  STATE  LEADER  VERSION  DIGEST      VERIFIED  LAST SEEN\n"
-              "catalog   0  h:0      up     leader       12  aa differs            12:00:00\n"
-              "catalog   1  h:1      up                  12  bb differs            12:00:00\n"
-              "catalog   2  h:2      down                12  cc                    12:00:00\n"
-              "cache: 75 % hits (3 of 4), 2 entries, 2 KiB, 4 invalidations, 0 evictions, 0 lease losses\n");
+          "The shop as h:9 sees it\n"
+          "ROLE     ID  ADDRESS  STATE  LEADER  VERSION  DIGEST      VERIFIED  LAST SEEN\n"
+          "catalog   0  h:0      up     leader       12  aa differs            12:00:00\n"
+          "catalog   1  h:1      up                  12  bb differs            12:00:00\n"
+          "catalog   2  h:2      down                12  cc                    12:00:00\n"
+          "cache: 75 % hits (3 of 4), 2 entries, 2 KiB, 4 invalidations, 0 evictions, 0 lease losses\n"
+          "\nThe shop is not whole:\n  catalog-2 does not answer\n");
+}
+
+TEST_CASE("status waits until the shop is whole", "[ctl][commands]") {
+    int asked = 0;
+    FakeShop shop([&asked](const http::Request& request) {
+        const bool is_whole = ++asked == 3 && request.header("Cache-Control") == "no-cache";
+        return http::json_response(is_whole ? R"({"replicas":[],"missing":[]})"
+                                            : R"({"replicas":[],"missing":["order-0 is not ready"]})");
+    });
+    const Ran ran = at(shop.address(), {"status", "--wait=60"});
+    CHECK(ran.status == 0);
+    CHECK(ran.out.ends_with("The shop is whole.\n"));
+    CHECK(at(shop.address(), {"status", "--wait=0.001"}).status == 1);
+
+    FakeShop last_release(answers(200, R"({"replicas":[]})"));
+    CHECK(at(last_release.address(), {"status"}).status == 1);
 }
 
 TEST_CASE("status prefers a frontend that is not cut off", "[ctl][commands]") {
-    FakeShop cut_off(answers(200, R"({"replicas":[],"lease":{"live":false}})"));
-    FakeShop well(answers(200, R"({"replicas":[],"lease":{"live":true}})"));
-    CHECK(at(cut_off.address() + "," + well.address(), {"status"})
-              .out.starts_with("The shop as " + well.address()));
-    CHECK(at(cut_off.address(), {"status"}).out.starts_with("The shop as " + cut_off.address()));
+    FakeShop cut_off(
+        answers(200, R"({"replicas":[],"lease":{"live":false},"frontend":{"address":"cut:1"}})"));
+    FakeShop well(answers(200, R"({"replicas":[],"lease":{"live":true},"frontend":{"address":"well:1"}})"));
+    CHECK(at(cut_off.address() + "," + well.address(), {"status"}).out.starts_with("The shop as well:1"));
+    CHECK(at(cut_off.address(), {"status"}).out.starts_with("The shop as cut:1"));
 }
 
 TEST_CASE("status shows damaged disks, slots without a voter, and findings", "[ctl][commands]") {
@@ -231,19 +248,20 @@ TEST_CASE("status shows damaged disks, slots without a voter, and findings", "[c
             R"("groups":[{"group":"catalog","slots":3,"degraded":false,"without_voter":[]},)" +
             R"({"group":"order","slots":3,"degraded":true,)" +
             R"("without_voter":[{"slot":2,"address":"h:3"}]}],)" +
+            R"("frontend":{"address":"h:9"},"missing":[],)" +
             R"("findings":[{"severity":"warning","where":"shop","problem":"no backup"}]})"));
     const Ran ran = at(shop.address(), {"status"});
     CHECK(ran.status == 0);
-    CHECK(ran.out == "The shop as " + shop.address() +
-                         " sees it\n"
-                         "ROLE   ID  ADDRESS  STATE  LEADER  VERSION  DIGEST  VERIFIED          LAST SEEN\n"
-                         "order   0  h:1      up                   1  aa      damaged           12:00:00\n"
-                         "order   1  h:1      up                   1  aa      2026-01-30 23:59  12:00:00\n"
-                         "order   2  h:1      up                   1  aa      not yet           12:00:00\n"
-                         "order 0 has a damaged disk: page 7\n"
-                         "order 2 accepts no writes: the disk is full\n"
-                         "the order group is degraded: no voter in slot 2 (h:3)\n"
-                         "\nwarning: shop: no backup\nbookstorectl doctor names the remedies.\n");
+    CHECK(ran.out ==
+          "The shop as h:9 sees it\n"
+          "ROLE   ID  ADDRESS  STATE  LEADER  VERSION  DIGEST  VERIFIED          LAST SEEN\n"
+          "order   0  h:1      up                   1  aa      damaged           12:00:00\n"
+          "order   1  h:1      up                   1  aa      2026-01-30 23:59  12:00:00\n"
+          "order   2  h:1      up                   1  aa      not yet           12:00:00\n"
+          "order 0 has a damaged disk: page 7\n"
+          "order 2 accepts no writes: the disk is full\n"
+          "the order group is degraded: no voter in slot 2 (h:3)\n"
+          "\nwarning: shop: no backup\nbookstorectl doctor names the remedies.\n\nThe shop is whole.\n");
 }
 
 TEST_CASE("watching continues after a failure", "[ctl][commands]") {

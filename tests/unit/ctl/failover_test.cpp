@@ -41,6 +41,9 @@ TEST_CASE("a call that may have been executed is repeated only if that is harmle
 }
 
 TEST_CASE("every other answer is an answer", "[ctl][failover]") {
+    const auto refusal = http::problem_from(base::Errc::not_ready);
+    CHECK(classify(refusal, Repeat::if_refused) == AttemptOutcome::unknown);
+    CHECK(classify(http::not_done(refusal), Repeat::if_refused) == AttemptOutcome::try_another);
     for (const int status : {200, 201, 400, 401, 404, 409, 422, 500}) {
         CHECK(classify(http::text_response("", status), Repeat::always) == AttemptOutcome::answered);
         CHECK(classify(http::text_response("", status), Repeat::if_refused) == AttemptOutcome::answered);

@@ -142,20 +142,43 @@ void Watcher::note_change(const cluster::ReplicaView& replica) {
     *known = std::move(now);
 }
 
-awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
+awaitable<findings::Process> Watcher::report_of(std::string name, net::Endpoint endpoint,
+                                                base::Duration time) {
     const base::WallTime asked = context_.scheduler.wall_now();
     const auto report = co_await call_process(context_.transport, endpoint, method::report, no_request,
-                                              context_.scheduler.now() + call_time);
-    const auto known = std::ranges::find(facts_.processes, name, &findings::Process::name);
-    if (known != facts_.processes.end()) {
-        *known = {std::move(name), std::move(endpoint), report ? "" : report.error().message()};
-        if (report) {
-            known->unready = report->unready;
-            known->take_metrics(report->metrics, asked, context_.scheduler.wall_now());
-            boost::system::error_code ignored; // it stays null
-            known->status = boost::json::parse(report->status, ignored);
-        }
+                                              context_.scheduler.now() + time);
+    findings::Process process{std::move(name), std::move(endpoint), report ? "" : report.error().message()};
+    if (!report) co_return process;
+    process.unready = report->unready;
+    process.take_metrics(report->metrics, asked, context_.scheduler.wall_now());
+    boost::system::error_code ignored; // it stays null
+    process.status = boost::json::parse(report->status, ignored);
+    co_return process;
+}
+
+/// Beside the rounds, which may have begun before a fault, and which wait long for a paused process.
+awaitable<findings::Facts> Watcher::fresh_facts() {
+    std::vector<net::Promise<findings::Process>> reports;
+    for (const cluster::ReplicaView& replica : monitor_.views())
+        net::spawn(context_.executor, "report",
+                   [this, name = process_name(replica.role, replica.id), to = replica.endpoint,
+                    report = reports.emplace_back()]() -> awaitable<void> {
+                       findings::Process process =
+                           co_await report_of(name, to, context_.config.http.request_time / 2);
+                       report.set(std::move(process));
+                   });
+    findings::Facts facts;
+    for (auto& report : reports) {
+        findings::Process process = co_await std::move(report).wait();
+        facts.processes.push_back(std::move(process));
     }
+    co_return facts;
+}
+
+awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
+    findings::Process process = co_await report_of(std::move(name), std::move(endpoint), call_time);
+    const auto known = std::ranges::find(facts_.processes, process.name, &findings::Process::name);
+    if (known != facts_.processes.end()) *known = std::move(process);
     if (--calls_ > 0) co_return;
     for (const net::Promise<bool>& waiter : std::exchange(waiters_, {}))
         waiter.set(true);
@@ -209,16 +232,24 @@ boost::json::array Watcher::shown_findings(boost::json::object status) {
     return shown;
 }
 
-std::string Watcher::status_page() {
+Handling Watcher::status_page(http::Request& request) {
     ask_all();
+    std::vector<std::string> missing = findings::find_missing(facts_);
+    if (request.header("Cache-Control") == "no-cache") {
+        if (fresh_requests_ == fresh_requests_max) co_return base::Errc::overloaded;
+        ++fresh_requests_;
+        const findings::Facts fresh = co_await fresh_facts();
+        --fresh_requests_;
+        missing = findings::find_missing(fresh);
+    }
+
     boost::json::object page = status_();
     boost::json::array found = shown_findings(page);
     page["findings"] = std::move(found);
-    const std::vector<std::string> missing = findings::find_missing(facts_);
     page["whole"] = missing.empty();
     page["missing"] = boost::json::array(missing.begin(), missing.end());
     page["links"] = findings::links_to_json(facts_);
-    return boost::json::serialize(page);
+    co_return http::json_response(boost::json::serialize(page));
 }
 
 Handling Watcher::answer(http::Request& request) {

@@ -38,6 +38,7 @@ class Watcher {
 public:
     static constexpr base::Duration interval = base::seconds(15); ///< between two rounds that may mail
     static constexpr base::Duration call_time = base::seconds(3);
+    static constexpr std::size_t fresh_requests_max = 8; ///< at a time, because each calls every process
 
     /// `status` returns GET /v1/status without its findings.
     Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, const SettingsCache& settings,
@@ -46,8 +47,9 @@ public:
     void start();
     void stop();
 
-    /// GET /v1/status. Does not wait for any process; it asks them for the next request.
-    std::string status_page();
+    /// GET /v1/status. Asks the processes for the next request. Only with Cache-Control: no-cache it waits
+    /// for them, and says whether the shop is whole now.
+    Handling status_page(http::Request& request);
     /// GET /v1/findings.
     Handling answer(http::Request& request);
     /// Lets the watcher see how the checkouts of `route` end.
@@ -58,6 +60,9 @@ public:
 private:
     void follow_members();
     void note_change(const cluster::ReplicaView& replica);
+    boost::asio::awaitable<findings::Process> report_of(std::string name, net::Endpoint endpoint,
+                                                        base::Duration time);
+    boost::asio::awaitable<findings::Facts> fresh_facts();
     boost::asio::awaitable<void> ask(std::string name, net::Endpoint endpoint);
     void ask_all();
     boost::asio::awaitable<void> wait_for_answers();
@@ -86,6 +91,7 @@ private:
     std::size_t calls_ = 0;                   ///< that are pending
     std::vector<net::Promise<bool>> waiters_; ///< for their end
     base::TimePoint ask_again_at_{};
+    std::size_t fresh_requests_ = 0;
     base::TimePoint relieved_until_{}; ///< a frontend with a lower id has mailed lately, or would have
 
     unsigned rounds_until_ping_ = 0;
