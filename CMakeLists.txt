@@ -69,7 +69,7 @@ bookstore_embed(roles/frontend docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles/frontend src/web/dist/bookstored roles::frontend::web_files)
 
 bookstore_layer(server FOLDER bookstored NEEDS roles/frontend roles/order roles/catalog roles/group findings ${below_roles}
-                LIBRARIES PkgConfig::systemd)
+                LIBRARIES PkgConfig::systemd absl::failure_signal_handler absl::stacktrace absl::symbolize)
 
 bookstore_layer(verify  FOLDER bookstorectl/verify  NEEDS base LIBRARIES Boost::json)
 bookstore_layer(offline FOLDER bookstorectl/offline NEEDS replication consensus storage shop record base)

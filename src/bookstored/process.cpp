@@ -8,10 +8,14 @@
 #include <system_error>
 #include <utility>
 
+#include <absl/debugging/failure_signal_handler.h>
+#include <absl/debugging/stacktrace.h>
+#include <absl/debugging/symbolize.h>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 
+#include <execinfo.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
@@ -70,6 +74,21 @@ void return_large_buffers() {
     mallopt(M_MMAP_THRESHOLD, mapped_bytes_min);
     mallopt(M_TRIM_THRESHOLD, 2 * mapped_bytes_min); // the default would shrink the heap too often
 #endif
+}
+
+/// A fatal signal, such as the watchdog's SIGABRT, writes its name and the stack to stderr.
+void report_crashes() {
+    // Abseil's own unwinder needs frame pointers. The first call of backtrace() loads a library.
+    void* first = nullptr;
+    ::backtrace(&first, 1);
+    absl::SetStackUnwinder([](void** frames, int* sizes, int depth_max, int, const void*, int* dropped) {
+        if (sizes != nullptr) std::fill_n(sizes, depth_max, 0);
+        if (dropped != nullptr) *dropped = 0;
+        return ::backtrace(frames, depth_max);
+    });
+    absl::InitializeSymbolizer(program_invocation_name);
+    absl::InstallFailureSignalHandler({.call_previous_handler = true}); // such as a sanitizer's
+    std::signal(SIGTERM, SIG_DFL);                                      // is no crash
 }
 
 bool has_public_listener(const cluster::Config& config) {
@@ -373,6 +392,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
         .Set(outside_ ? 0 : 1);
     describe_start(metrics_);
     transport_.tolerate(std::bind_front(&Process::tolerates, this));
+    transport_.name_peers(std::bind_front(&roles::Directory::name_of, directory_));
     transport_.attach(server_);
     for (http::Server* server : {&server_, &public_server_}) {
         server->set_cached_responder(nodes_.back()->cached_responder(),
@@ -699,12 +719,18 @@ int run(const cluster::Config& configured, Reread reread) {
                         {{"shop", "http://" + to_string(config.of(cluster::Role::frontend).front()) + "/"},
                          {"data", config.data_dir.string()}});
     std::signal(SIGPIPE, SIG_IGN);
+    report_crashes();
     raise_descriptor_limit();
     return_large_buffers();
     for (const std::string_view key : config.unsafe.broken())
         base::log::warning("UNSAFE: guarantees are switched off, for measurements only", {{"unsafe", key}});
     Certificates certificates(config);
     const storage::DataDirectory directory(config.data_dir);
+    base::log::info(
+        "started",
+        {{"release", config.program_version}, {"pid", ::getpid()}, {"data", config.data_dir.string()}});
+    if (directory.was_left_uncleanly())
+        base::log::warning("the last run did not stop cleanly: it was killed, crashed or lost power");
     if (std::filesystem::exists(config.permit())) config.needs_permit = false;
     check_start(config, directory);
     recover_currency(config);

@@ -164,9 +164,9 @@ void Client::on_opened(OpenedStream stream) {
     back_off_ = context_->limits.reconnect_min;
     const bool is_news = std::exchange(last_connect_failed_, false) && !is_urgent_;
     const auto level = is_news ? base::log::Level::info : base::log::Level::debug;
-    base::log::write(level, "peer connected", {{"peer", to_string(peer_)}});
+    base::log::write(level, "peer connected", {{"peer", context_->name_of(peer_)}});
     if (!net::is_numeric(peer_)) watch_address(net::remote_address(stream.stream));
-    connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), to_string(peer_),
+    connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), context_->name_of(peer_),
                                                std::move(stream.read_ahead), std::exchange(queued_, {}));
     const auto on_frame = [weak = weak_from_this()](const Frame& frame) {
         const auto self = weak.lock();
@@ -185,15 +185,16 @@ void Client::watch_address(const asio::ip::address& address) {
         if (!net::has_moved(context_->loop, peer_, address, context_->scheduler.now()))
             return watch_address(address);
         base::log::info("peer has a new address; connecting again",
-                        {{"peer", to_string(peer_)}, {"was", address.to_string()}});
+                        {{"peer", context_->name_of(peer_)}, {"was", address.to_string()}});
         connection_->close();
     });
 }
 
 void Client::on_refused(error_code why) {
     if (!std::exchange(last_connect_failed_, true) && !is_urgent_)
-        base::log::warning("cannot reach peer, will keep trying",
-                           {{"peer", to_string(peer_)}, {"reason", why.message()}});
+        base::log::warning(
+            "cannot reach peer, will keep trying",
+            {{"peer", context_->name_of(peer_)}, {"address", to_string(peer_)}, {"reason", why.message()}});
     queued_ = {};
     pending_.fail_all(0);
     retry_later();
@@ -203,7 +204,8 @@ void Client::on_broken() {
     address_timer_.reset();
     const auto started = std::exchange(connection_, nullptr)->started_bytes();
     if (state_ == State::closed) return;
-    base::log::debug("peer connection broke", {{"peer", to_string(peer_)}, {"calls", pending_.size()}});
+    base::log::debug("peer connection broke",
+                     {{"peer", context_->name_of(peer_)}, {"calls", pending_.size()}});
     pending_.fail_all(started);
     // The next attempt shows whether the peer's process has ended. A peer that closes each stream gets
     // pauses.

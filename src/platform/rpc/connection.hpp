@@ -43,6 +43,9 @@ struct TransportContext {
     TransportMetrics metrics;
     std::string fingerprint{};                                 ///< of the configuration; see TcpTransport
     std::function<bool(std::string_view, Method)> tolerates{}; ///< see TcpTransport::tolerate()
+    std::function<std::string(const net::Endpoint&)> name_of = [](const net::Endpoint& peer) {
+        return to_string(peer);
+    };
     std::shared_ptr<Gate> gate{};
     std::unordered_map<Method, Transport::CallHandler> call_handlers{};
     std::unordered_map<Method, Transport::MessageHandler> message_handlers{};

@@ -260,6 +260,10 @@ void TcpTransport::tolerate(std::function<bool(std::string_view, Method)> accept
     impl_->context->tolerates = std::move(accepts);
 }
 
+void TcpTransport::name_peers(std::function<std::string(const net::Endpoint&)> name_of) {
+    impl_->context->name_of = std::move(name_of);
+}
+
 void TcpTransport::attach(http::Server& server) {
     http::UpgradeHandler accept = [weak = std::weak_ptr(impl_)](net::Stream stream, std::string read_ahead) {
         if (const auto impl = weak.lock()) impl->accept(std::move(stream), std::move(read_ahead));

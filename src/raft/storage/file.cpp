@@ -22,6 +22,7 @@ namespace bookstore::storage {
 namespace {
 
 constexpr const char* lock_name = "lock";
+constexpr std::string_view mark_of_use = "in use\n"; ///< in that file, below the pid
 constexpr std::chrono::seconds lock_wait_max{3};
 constexpr std::uint64_t sync_step_bytes = 512u << 10;
 constexpr off_t removal_step_bytes_min = 4u << 20;
@@ -60,9 +61,15 @@ std::string lock_holder(int lock) {
     return "process " + std::to_string(pid);
 }
 
-/// Only lock_holder() reads it, so a full disk is no error. Overwriting before truncating needs no new space.
-void write_own_pid(int lock) {
-    const std::string text = std::to_string(::getpid()) + "\n";
+bool has_mark_of_use(int lock) {
+    std::array<char, 32> text{};
+    return ::pread(lock, text.data(), text.size() - 1, 0) > 0 &&
+           std::string_view(text.data()).ends_with(mark_of_use);
+}
+
+/// It serves only messages, so a full disk is no error. Overwriting before truncating needs no new space.
+void write_own_pid(int lock, std::string_view mark) {
+    const std::string text = std::to_string(::getpid()) + "\n" + std::string(mark);
     const auto written = ::pwrite(lock, text.data(), text.size(), 0);
     [[maybe_unused]] const int ignored = ::ftruncate(lock, std::max<ssize_t>(written, 0));
 }
@@ -259,7 +266,8 @@ DataDirectory::DataDirectory(std::filesystem::path path) : path_(std::move(path)
                 refuse(path_, "used by " + holder);
             std::this_thread::sleep_for(std::chrono::milliseconds(10));
         }
-        write_own_pid(lock_);
+        was_left_uncleanly_ = has_mark_of_use(lock_);
+        write_own_pid(lock_, mark_of_use);
     } catch (...) {
         ::close(lock_);
         throw;
@@ -268,6 +276,7 @@ DataDirectory::DataDirectory(std::filesystem::path path) : path_(std::move(path)
 
 // The lock file stays: without it two processes could hold locks on two files of the same name.
 DataDirectory::~DataDirectory() {
+    write_own_pid(lock_, "");
     ::close(lock_);
 }
 

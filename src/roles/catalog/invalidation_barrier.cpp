@@ -130,7 +130,7 @@ Call<void> InvalidationBarrier::admit(cluster::FrontendSession who, ConfirmLeade
     if (!answer && !(is_twin && MUTANT("admits-twin"))) {
         if (const auto others = refusal_log_limit_.pass(context_.scheduler.now()))
             base::log::warning("refusing a frontend: that run does not answer at the address of its id",
-                               {{"frontend", who.frontend},
+                               {{"frontend", process_name(cluster::Role::frontend, who.frontend)},
                                 {"reason", is_twin ? "another run answers there" : answer.error().message()},
                                 {"others", *others}});
         if (is_twin)
@@ -149,7 +149,7 @@ void InvalidationBarrier::frontend_died(const FrontendRun& run) {
     const cluster::FrontendSession who{run.frontend, run.session};
     if (leases_.is_admitted(who))
         base::log::info("a frontend's process has ended, and with it its lease",
-                        {{"frontend", run.frontend}});
+                        {{"frontend", process_name(cluster::Role::frontend, run.frontend)}});
     leases_.died(who);
     check();
 }
@@ -200,9 +200,10 @@ void InvalidationBarrier::report_probation() {
         if (leases_.on_probation(id) && !cluster::is_retired(frontends[id])) on_probation_.insert(id);
         if (on_probation_.contains(id) && !before.contains(id))
             base::log::warning("frontend has delayed writes; it gets no lease until it can be reached",
-                               {{"frontend", id}});
+                               {{"frontend", process_name(cluster::Role::frontend, id)}});
         if (!on_probation_.contains(id) && before.contains(id))
-            base::log::info("frontend's probation has ended", {{"frontend", id}});
+            base::log::info("frontend's probation has ended",
+                            {{"frontend", process_name(cluster::Role::frontend, id)}});
     }
     probation_gauge_.Set(static_cast<double>(on_probation_.size()));
 }

@@ -186,7 +186,9 @@ ReadHandler::FetchResult ReadHandler::finish(const InFlightFetch& fetch, unsigne
     if (!answer) return answer.error();
     if (answer->version < fetch.ticket.fence && !MUTANT("misses-without-fence")) {
         base::log::error("ignoring an answer from a replica: it is older than the last announced write",
-                         {{"replica", replica}, {"version", answer->version}, {"fence", fetch.ticket.fence}});
+                         {{"replica", process_name(cluster::Role::catalog, replica)},
+                          {"version", answer->version},
+                          {"fence", fetch.ticket.fence}});
         return Errc::protocol_error;
     }
     http::Response response = response_head(*answer, cache_source);

@@ -12,7 +12,8 @@ constexpr base::Duration witness_request_interval = base::seconds(10);
 
 /// Any member may lead by now, also the tie-breaker in a frontend.
 void report_death(const NodeContext& context, const FrontendRun& run) {
-    base::log::info("witnessed the end of a frontend's process", {{"frontend", run.frontend}});
+    base::log::info("witnessed the end of a frontend's process",
+                    {{"frontend", process_name(cluster::Role::frontend, run.frontend)}});
     for (const cluster::Slot& member : context.directory->group(cluster::Role::catalog).slots)
         if (!cluster::is_retired(member.endpoint))
             context.transport.notify(member.endpoint, method::frontend_died, encode(run));
@@ -33,7 +34,8 @@ void serve_as_witness(const NodeContext& context) {
         };
         if (!context.local_runs->watch(run->session, on_end)) return;
         watched->insert(run->session);
-        base::log::debug("watching a frontend's process", {{"frontend", run->frontend}});
+        base::log::debug("watching a frontend's process",
+                         {{"frontend", process_name(cluster::Role::frontend, run->frontend)}});
     });
 }
 

@@ -56,6 +56,9 @@ public:
     /// pass.
     void tolerate(std::function<bool(std::string_view fingerprint, Method method)> accepts);
 
+    /// Log lines then call a peer by this name, and not by its address.
+    void name_peers(std::function<std::string(const net::Endpoint&)> name_of);
+
     /// Accepts streams through `server`.
     void attach(http::Server& server);
 

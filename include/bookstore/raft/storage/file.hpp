@@ -129,6 +129,8 @@ public:
     DataDirectory& operator=(const DataDirectory&) = delete;
 
     const std::filesystem::path& path() const { return path_; }
+    /// The last process that had it was killed or has crashed, or its host has lost power.
+    bool was_left_uncleanly() const { return was_left_uncleanly_; }
     /// True while it holds nothing but the lock file.
     bool empty() const;
     /// Creates it if it is missing.
@@ -137,6 +139,7 @@ public:
 private:
     std::filesystem::path path_;
     int lock_ = -1;
+    bool was_left_uncleanly_ = false;
 };
 
 struct DiskSpace {
