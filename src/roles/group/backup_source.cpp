@@ -98,7 +98,7 @@ struct BackupSource::Current {
     std::uint64_t least = 0;    ///< version
     std::uint64_t generation = 0;
     std::optional<storage::SnapshotSummary> summary; ///< when it is complete
-    bool failed = false;
+    std::optional<Errc> failure;
     base::TimePoint asked{};           ///< the last time that somebody did
     std::atomic<bool> given_up{false}; ///< told to the worker
 };
@@ -247,7 +247,7 @@ void BackupSource::make(std::shared_ptr<Current> current) {
         const auto self = weak.lock();
         if (!self || (*self)->current_ != current) return;
         if (failure) {
-            current->failed = true;
+            current->failure = storage::is_damage(failure) ? Errc::corrupt : Errc::storage_failed;
             base::log::warning("a snapshot for a backup cannot be made",
                                {{"cause", base::describe(failure)}});
         } else if (!*made) {
@@ -298,7 +298,7 @@ base::result<BackupSource::Made> BackupSource::look(const std::string& name) {
     if (!current) return Errc::not_found;
     current->asked = context_.scheduler.now();
     keep(current);
-    if (current->failed) return Errc::storage_failed;
+    if (current->failure) return *current->failure;
     if (!current->summary) return Made{false, current->generation, {}};
     return Made{true, current->generation, *current->summary};
 }
