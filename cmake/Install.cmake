@@ -2,7 +2,8 @@
 include(GNUInstallDirs)
 install(TARGETS bookstored bookstorectl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 # Examples, to be copied to /etc/bookstored: an installation never overwrites a configuration that somebody wrote.
-install(FILES etc/alerts.yml etc/bookstored.conf etc/grafana.json etc/pygmy.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
+install(FILES etc/alerts.yml etc/bookstored.conf etc/grafana.json etc/pygmy.conf etc/two-frontends.conf
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
 install(PROGRAMS etc/examples/journal-to-postgres.py DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored/examples)
 install(PROGRAMS packaging/entrance DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
 # Alerts and messages name pages of the manual.

@@ -41,7 +41,7 @@ foreach(name postgres_example releases tools torture torture_checkouts)
 endforeach()
 
 # Long tests start first. The cost is about a test's seconds.
-foreach(test fault_scripts=90 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=70 faults=45 alerts=40
+foreach(test fault_scripts=90 own_drill=70 whole=60 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=70 faults=45 alerts=40
              scrub=45 dead_process=35 stripe=35 reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35
              openapi=30 torture_checkouts=40 following=40 upgrade=50 true_alarms=100)
   string(REGEX MATCH "(.*)=(.*)" matched ${test})

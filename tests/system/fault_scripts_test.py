@@ -23,6 +23,7 @@ for unit; do name=${unit#bookstored@}; done
 case $1 in
 kill) kill -s "$3" "$(pid_of "$name")" ;;
 stop) ! pid=$(pid_of "$name") || [ -z "$pid" ] || { kill "$pid"; wait_gone "$name" "$timeout"; } ;;
+show) pid_of "$name" | grep . || echo 0 ;;
 start) start "${name%-*}" "${name##*-}" ;;
 esac
 '''
@@ -93,6 +94,28 @@ class DrillsTest(unittest.TestCase):
         drill.write_text(f'. {shlex.quote(str(FAULT / "lib" / "drill.sh"))}\nbegin nothing\n')
         for shell in ('sh', 'bash'):
             self.assertIn('has ended without finish', self.run_script(shell, drill, SHOP_TOP='', status=3))
+
+    def test_a_step_that_fails_ends_the_drill_and_is_named(self):
+        tools = self.folder / 'tools'
+        tools.mkdir()
+        for name, text in (('fake-ssh', SSH), ('systemctl', SYSTEMCTL.replace('kill) kill', 'kill) : kill'))):
+            (tools / name).write_text(text)
+            (tools / name).chmod(0o755)
+        without_effect = dict(FAULT_HOSTS='ssh', FAULT_SSH='fake-ssh', PATH=f'{tools}:{os.environ["PATH"]}',
+                              FAULT_CONFIG=str(self.folder / 'run' / 'cluster.conf'))
+        for line, complaint, variables in (
+                ('crsh catalog-1', 'crsh: not found', {}),
+                ('step kil catalog-1', "step kil catalog-1: there is no step 'kil'", {}),
+                ('step kill catalog-7', "step kill catalog-7: 'catalog-7' is no process", {}),
+                ('step resume catalog-1', 'step resume catalog-1: catalog-1 is not paused', {}),
+                ('cut_link catalog-0 order-0', 'catalog-0 and order-0 share a host', {}),
+                ('step slow order-0', 'step slow order-0: only the lab can', {}),
+                ('bound=1; step pause order-0', 'step pause order-0: order-0 is not paused after SIGSTOP', without_effect)):
+            with self.subTest(line):
+                (self.folder / 'mine').write_text(f'. {shlex.quote(str(FAULT / "lib" / "drill.sh"))}\nbegin mine\n{line}\nfinish\n')
+                said = self.run_script('sh', self.folder / 'mine', status=1, **variables)
+                self.assertIn(complaint, said)
+                self.assertNotIn('OK', said)
 
     def test_through_ssh_and_systemctl(self):
         tools = self.folder / 'tools'

@@ -30,6 +30,7 @@ JPEG = b'\xff\xd8\xff'
 
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
+          'handOverLeadership': {'slot': 9},
           'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
           'uploadImage': JPEG, 'previewPage': {'markdown': '*Hello*'}, 'savePage': {'title': 'Us', 'markdown': 'Hello'},
@@ -215,7 +216,8 @@ REFUSALS = [
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
 # 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait, or a report of millions of orders (tests/unit/roles/frontend).
 # The findings need a token only on the public listener (tests/unit/api/staff/staff_test.cpp).
-UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
+UNTRIED = {*(('handOverLeadership', status) for status in (202, 204, 409)),     # whole_test.py
+           ('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
            ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/tills/till_test.cpp
            ('lookUpGiftCard', 409),     # tests/unit/api/gift_cards/gift_cards_test.cpp

@@ -4,6 +4,7 @@ import subprocess
 import textwrap
 import unittest
 from pathlib import Path
+from xml.etree import ElementTree
 
 from demo_test import consecutive_ports
 from support.local import processes_in
@@ -11,7 +12,7 @@ from support.paths import odd_folder
 from support.shop import BIN, TIMEOUT_S, TOP, environment
 
 PAGE = (TOP / 'docs/use/drills.md').read_text()
-EXAMPLE, _, WITHOUT_KEY = (textwrap.dedent(block) for block in re.findall(r'(?m)^    .*\n(?:\n*    .*\n)*', PAGE))
+_, EXAMPLE, _, WITHOUT_KEY = (textwrap.dedent(block) for block in re.findall(r'(?m)^    .*\n(?:\n*    .*\n)*', PAGE))
 
 
 class OwnDrill(unittest.TestCase):
@@ -42,6 +43,24 @@ class OwnDrill(unittest.TestCase):
         self.assertIn(' lost ', (folder / 'buy').read_text())
         self.assertRegex((folder / 'log').read_text(), r'(?m)^\d+ catalog-\d elected leader')
         self.assertTrue((folder / 'shop/order-1/order/state.db').is_file())
+
+    def random(self, *options: str, status: int) -> tuple[str, ElementTree.Element]:
+        said = self.drill(f'~/bookstored/scripts/fault/random --seed=7 --layout=2+2+1 {" ".join(options)}', status)
+        return said, ElementTree.parse(self.home / 'random-7.svg').getroot()
+
+    def test_the_random_drill_causes_each_kind_of_fault_and_draws_it(self) -> None:
+        said, picture = self.random('--seconds=15', status=0)
+        self.assertEqual({'kill', 'pause', 'cut', 'split', 'wipe'}, set(re.findall(r'fault \d: (\w+)', said)))
+        self.assertRegex(said, r'random: OK.*\(seed 7\)')
+        words = ' '.join(picture.itertext())
+        for shown in ('was killed', 'was paused', 'lost its link', 'was split off', 'catalog leader', 'catalog-'):
+            self.assertIn(shown, words)
+        self.assertEqual([], picture.findall('.//*[@class="ring"]'))
+
+    def test_the_random_drill_finds_a_stale_cache(self) -> None:
+        said, picture = self.random('--seconds=3', '--no-invalidation', status=1)
+        self.assertRegex(said, r'(?s)violation.*random: BROKEN')
+        self.assertGreater(len(picture.findall('.//*[@class="ring"]')), 1)
 
 
 if __name__ == '__main__':

@@ -21,7 +21,7 @@ admin_secret=${FAULT_ADMIN_SECRET_FILE:-}
 case $hosts in
 local) config=$run/cluster.conf data=$run ;;
 ssh) config=${FAULT_CONFIG:-/etc/bookstored/bookstored.conf} data=${FAULT_DATA:-/var/lib/bookstored} ;;
-lab) config=/dev/null && type lab_command >/dev/null 2>&1 || usage 'a drill in the lab sources lab.sh' ;;
+lab) config=/dev/null ;; # until open_lab
 *) usage "FAULT_HOSTS must be local or ssh" ;;
 esac
 
@@ -125,7 +125,8 @@ choose() {
         ;;
     esac
     for _former in $former_leaders; do
-        [ "${_former%-*}" = "${1%-*}" ] && [ $# -gt 1 ] || continue
+        [ $# -gt 1 ] || break
+        [ "${_former%-*}" = "${1%-*}" ] || continue
         _condition=$(condition_of "$_former")
         ! is_disturbed "$_former" || _condition=disturbed
         case " $* " in *" $_condition "*) chosen=$_former && return 0 ;; esac

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154  # hosts and chosen are from hosts.sh
+# shellcheck shell=sh disable=SC2154,SC2034  # hosts and chosen are from hosts.sh; drill.sh uses failed_step
 # The steps of a drill: step WORD NAME... They are the same in the lab, in the shop of scripts/run-local and on real hosts;
 # docs/use/drills.md explains them. Each checks that it has had its effect, and otherwise ends the drill.
 
