@@ -55,7 +55,7 @@ using Digests = std::map<std::pair<bool, std::uint64_t>, std::map<std::uint64_t,
 Finding compare(const Snapshot& snapshot, const Digests& digests) {
     const ReplicaAddress& replica = snapshot.source.replica();
     if (!snapshot.part) {
-        const bool has_failed_on_disk = snapshot.failure.contains("snapshot could not be made");
+        const bool has_failed_on_disk = snapshot.failure.contains("the state is damaged");
         return {replica.name(), has_failed_on_disk ? Finding::Result::damaged : Finding::Result::not_checked,
                 snapshot.failure};
     }

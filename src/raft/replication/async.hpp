@@ -115,4 +115,8 @@ bool is_a(const std::exception_ptr& failure) {
     }
 }
 
+inline bool is_damage(const std::exception_ptr& failure) {
+    return is_a<storage::CorruptionError>(failure);
+}
+
 } // namespace bookstore::replication

@@ -204,7 +204,7 @@ void Scrubber::read_piece() {
 
 void Scrubber::piece_read(const storage::ScrubProgress& scrubbed, const std::exception_ptr& failure) {
     if (failure) {
-        const bool damaged = storage::is_damage(failure);
+        const bool damaged = is_damage(failure);
         const auto cause = base::describe(failure);
         base::log::error(damaged ? "scrubbing found damage" : "scrubbing failed",
                          {{"group", group_}, {"part", name_}, {"cause", cause}});

@@ -79,7 +79,7 @@ Node::Call<std::vector<base::Row>> read_stored(Self self, base::Selection select
                 base::log::error("cannot read stored rows", {{"group", self->options.group},
                                                              {"cause", base::describe(failure)},
                                                              {"others", *others}});
-            if (storage::is_damage(failure)) self->health.state_scrubber.set_damage(base::describe(failure));
+            if (is_damage(failure)) self->health.state_scrubber.set_damage(base::describe(failure));
             promise.set(base::Errc::storage_failed);
         });
     const auto expiry = self->env.scheduler.at(deadline, [promise] { promise.set(base::Errc::timed_out); });

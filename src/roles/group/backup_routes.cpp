@@ -45,6 +45,9 @@ http::Response refusal(boost::system::error_code failure) {
             seconds + " s.";
         return http::problem(409, detail, "backup-in-use").with("Retry-After", seconds);
     }
+    if (failure == base::Errc::corrupt)
+        return http::problem_from(base::Errc::storage_failed,
+                                  "The snapshot could not be made: the state is damaged on its disk.");
     if (failure == base::Errc::storage_failed)
         return http::problem_from(failure,
                                   "The snapshot could not be made: this replica's log says why. It needs "

@@ -23,6 +23,8 @@
 
 #include "roles/group/group_member.hpp"
 
+#include "raft/replication/async.hpp"
+
 namespace bookstore::roles {
 namespace {
 
@@ -247,7 +249,7 @@ void BackupSource::make(std::shared_ptr<Current> current) {
         const auto self = weak.lock();
         if (!self || (*self)->current_ != current) return;
         if (failure) {
-            current->failure = storage::is_damage(failure) ? Errc::corrupt : Errc::storage_failed;
+            current->failure = replication::is_damage(failure) ? Errc::corrupt : Errc::storage_failed;
             base::log::warning("a snapshot for a backup cannot be made",
                                {{"cause", base::describe(failure)}});
         } else if (!*made) {

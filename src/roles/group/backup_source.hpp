@@ -57,7 +57,8 @@ public:
     /// name. overloaded while another is in use: it was asked for within in_use_for; not_ready without a
     /// leader.
     boost::asio::awaitable<base::result<std::string>> begin(base::TimePoint deadline);
-    /// not_found: given up, or another's; storage_failed: it cannot be made.
+    /// not_found: given up, or another's; corrupt: the state is damaged; storage_failed: no room, or the
+    /// like.
     base::result<Made> look(const std::string& name);
     /// At most piece_bytes from `offset` on; nothing behind the end. not_ready until it is complete.
     boost::asio::awaitable<base::result<std::string>> read(std::string name, std::uint64_t offset);

@@ -71,7 +71,7 @@ TEST_CASE("verify reports damage only if a replica has failed to read its rows",
     const FakeShop sound(replica(true, 0, complete()));
     const FakeShop stopping(replica(false, 0, http::problem(503, "stopping")));
     const FakeShop damaged(
-        replica(false, 0, http::problem(503, "The snapshot could not be made: see the log")));
+        replica(false, 0, http::problem(503, "The snapshot could not be made: the state is damaged")));
     const Ran ran = run_with(sound, stopping, "verify");
     CHECK(ran.status == 1);
     CHECK_THAT(ran.out, Catch::EndsWith("\nnot checked\n") && !Catch::Contains("damaged"));

@@ -15,10 +15,6 @@ public:
     using std::runtime_error::runtime_error;
 };
 
-inline bool is_damage(const std::exception_ptr& failure) {
-    return is_a<CorruptionError>(failure);
-}
-
 /// The result of one step of a scrub, which reads stored data back to verify it.
 struct ScrubProgress {
     std::size_t bytes = 0;      ///< verified in this step
