@@ -434,7 +434,8 @@ bool Session::respond(Response response) {
     const bool is_large = !to_head_ && response.body.size() >= large_body_bytes && !response.held;
     if (is_large && !manager_->make_room_for_response()) {
         manager_->metrics.rejected(Rejection::unsent_bytes);
-        response = overloaded_response();
+        response =
+            problem(503, "Server overloaded; try again later.", "outcome-unknown").with("Retry-After", "1");
     }
     closing_ = !options_.keep_alive || !stays_open();
     const auto connection = closing_            ? Connection::close

@@ -19,12 +19,10 @@ Response problem(int status, std::string_view detail, std::string_view type = {}
 /// Retry-After.
 Response problem_from(boost::system::error_code failure, std::string_view detail = {});
 
-/// Give a 503 for a change its type, unless it has one; other responses pass. The router calls the second for
-/// every change, so a handler calls the first only if it knows that the request has had no effect, and never
-/// will.
-Response not_done(Response response);
-void type_as_unknown(Response& response);
-/// The type in the body of the first.
 inline constexpr std::string_view not_done_type = "urn:bookstored:not-done";
+/// Gives that type to a 503 without one. Only for a request that has had no effect, and never will.
+Response not_done(Response response);
+/// Gives the type outcome-unknown to a 503 without one. The router calls it for every change.
+void type_as_unknown(Response& response);
 
 } // namespace bookstore::http

@@ -89,7 +89,9 @@ private:
         if (const std::string full = context_.selector.full_disks();
             !full.empty() && failure == base::Errc::overloaded)
             return disk_full_response(full);
-        return http::problem_from(failure, failure.message() + "; repeating the request is safe.");
+        const auto response =
+            http::problem_from(failure, failure.message() + "; repeating the request is safe.");
+        return base::outcome_is_unknown(failure) ? response : http::not_done(response);
     }
 
     Call<std::set<std::uint64_t>> find_used(base::TimePoint deadline);
@@ -196,7 +198,9 @@ Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age,
     json::RemovedImages done;
     for (std::uint64_t after = 0; !done.more;) {
         const auto found = co_await page(after, ListImages::limit_max, request.deadline);
-        if (!found) co_return not_changed(found.error());
+        if (!found)
+            co_return not_changed(done.removed > 0 ? make_error_code(base::Errc::outcome_unknown)
+                                                   : found.error());
         if (found->images.empty()) break;
         shop::RemoveImages batch{{}, until, node_.scheduler.wall_now()};
         std::uint64_t bytes = 0;
@@ -210,7 +214,9 @@ Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age,
         if (batch.ids.empty()) continue;
         const shop::OrderCommand command = batch;
         const auto outcome = co_await propose(command, request.deadline);
-        if (!outcome) co_return not_changed(outcome.error());
+        if (!outcome)
+            co_return not_changed(done.removed > 0 ? make_error_code(base::Errc::outcome_unknown)
+                                                   : outcome.error());
         if (std::holds_alternative<shop::Done>(*outcome))
             done = {done.removed + batch.ids.size(), done.bytes + bytes, node_.scheduler.now() >= stop};
         else

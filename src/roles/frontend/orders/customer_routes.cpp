@@ -159,8 +159,11 @@ Checking<void> note_correction(const RouteContext& context, const http::Request&
     if (request.header("If-Match").value_or("*") != "*") command.terms.expected.emplace(1, known.version);
     if (before.email != after.email)
         CO_CHECK(co_await store_former_email(context, command, before.email, request.deadline));
-    CO_TRY(noted, co_await make_order_change(context, std::move(command), request.deadline));
-    const shop::OrderView then = noted.order.value_or(known);
+    const auto noted = co_await make_order_change(context, std::move(command), request.deadline);
+    // An earlier step of this request may have changed the order.
+    if (!noted)
+        co_return noted.error().status == 503 ? Rejection(base::Errc::outcome_unknown) : noted.error();
+    const shop::OrderView then = noted->order.value_or(known);
     if (then.corrections < known.corrections)
         co_return co_await note_correction(context, request, context.node.random.uuid(), std::move(before),
                                            found);

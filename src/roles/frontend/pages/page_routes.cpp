@@ -24,7 +24,8 @@ Handling change_owner_page(const RouteContext& context, const http::Request& req
     CO_TRY(terms, read_change_terms(request));
     change.terms = keyed_terms(context.node, request, std::move(terms));
     if (request.header("If-Match") == "*") change.terms.expected.emplace();
-    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
+    const auto reached = co_await context.levels.require(base::feature_floor, request.deadline);
+    if (!reached) co_return http::not_done(reached.error());
     if (const std::string full = context.selector.full_disks(); !full.empty())
         co_return disk_full_response(full);
     for (;;) {

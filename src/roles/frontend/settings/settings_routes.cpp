@@ -133,7 +133,8 @@ std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop
 /// The catalog saves only on top of the version that was patched. If another save came between, the patch is
 /// applied to that one.
 Handling save_settings(const RouteContext& context, http::Request& request, shop::ChangeTerms terms) {
-    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
+    const auto reached = co_await context.levels.require(base::feature_floor, request.deadline);
+    if (!reached) co_return http::not_done(reached.error());
     shop::SaveSettings command;
     command.patch = base::hash64(request.body);
     command.terms = keyed_terms(context.node, request, {terms.key});

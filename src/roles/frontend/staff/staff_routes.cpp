@@ -44,7 +44,8 @@ base::result<http::Person> holder_of_token(const ShopView& view, std::string_vie
 
 Checking<void> change_staff(const RouteContext& context, const http::Request& request,
                             shop::ChangeStaff change) {
-    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
+    const auto reached = co_await context.levels.require(base::feature_floor, request.deadline);
+    if (!reached) co_return http::not_done(reached.error());
     CO_TRY(terms, read_change_terms(request));
     if (terms.expected) co_return http::problem(412, "The staff has no versions; send no condition.");
     const bool has_key = !terms.key.empty();
