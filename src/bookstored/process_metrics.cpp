@@ -193,6 +193,8 @@ std::string process_metrics(const cluster::Config& config, const Certificates& c
               "Always 1. The labels are a key of the configuration, its value, and its source; \"file\" "
               "includes defaults.",
               keys_in_force(config)),
+        gauge("bookstored_has_administrators", "1 if the configuration names administrators' secrets.",
+              {sample(config.credentials.administrators.empty() ? 0 : 1)}),
         gauge("bookstored_config_warning_info", "1 for each setting that is accepted but should be changed.",
               warnings_of(config)),
         gauge("bookstored_config_last_reload_successful",

@@ -109,7 +109,7 @@ class Console(unittest.TestCase):
         with Shop(catalogs=3, orders=1, frontends=1, arguments=['--health.interval-ms=5000']) as shop:
             shop.start()
             self.browser.driver.get(f'http://{shop.frontend().address}/ui')
-            self.browser.find('[data-code=backup-missing]')
+            self.browser.find('.summary', 'whole')
             self.browser.run(NOTE_SUMMARIES)
             dead = next(shop['catalog', n] for n in (0, 1) if shop['catalog', n] is not shop.wait_leader('catalog'))
             dead.kill()

@@ -105,7 +105,7 @@ class Scripts(LocalShopTest):
         remedy = wait_until(lambda: [finding['remedy'] for finding in self.shop.get('/v1/findings').json()['findings']
                                      if finding['code'] == 'replica-down'])[0]
         self.assertIn('scripts/restart-replica', remedy)
-        done = subprocess.run(remedy.removeprefix('on its host, '), shell=True, capture_output=True, text=True, cwd='/')
+        done = subprocess.run(remedy.partition('on its host, ')[2], shell=True, capture_output=True, text=True, cwd='/')
         self.assertIn(f'catalog-{leader} serves again', done.stdout, done.stderr)
 
 

@@ -146,7 +146,10 @@ std::string show_findings(const json::array& findings, const Style& style) {
         out += (severity == "error" ? style.red(severity) : style.yellow(severity)) + ": " +
                text(finding, "where") + ": " + text(finding, "problem") + "\n";
     }
-    return out.empty() ? out : "\n" + out + "bookstorectl doctor names the remedies.\n";
+    return out.empty() ? out
+                       : "\n" + out +
+                             "Findings can be some seconds old. bookstorectl doctor checks anew, and names "
+                             "the remedies.\n";
 }
 
 std::string show_cache(const json::value& cache) {

@@ -22,10 +22,9 @@ bool has_replica_of(const Facts& facts, std::string_view group) {
 /// A shop to try things in: started by hand or by scripts/run-local, on loopback, and without secrets.
 bool is_sample_shop(const Facts& facts) {
     return highest(facts, "bookstored_start_info") > 0 &&
-           std::ranges::all_of(facts.processes, [](const Process& one) {
-               return net::is_loopback(one.endpoint) &&
-                      key_in_force(one, "cluster.admin-secret-file").empty();
-           });
+           highest(facts, "bookstored_has_administrators") == 0 &&
+           std::ranges::all_of(facts.processes,
+                               [](const Process& one) { return net::is_loopback(one.endpoint); });
 }
 
 void check_last_backup(const Facts& facts, Check& check) {
@@ -68,7 +67,7 @@ void check_offsite(const Facts& facts, Check& check) {
                       remedy);
     else if (stored > 0)
         check.summary += "; the last off-site one on " + date(stored);
-    else if (last_followed(facts) == 0)
+    else if (last_followed(facts) == 0 && check.hint.empty())
         check.hint = "the shop knows of no backup outside its hosts; see bookstorectl setup --offsite";
 }
 

@@ -78,7 +78,7 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
 std::string remedy_for_silence(const Facts& facts, const Process& process, const BadLinks& links) {
     std::string start = "on its host, " + command_to("start", facts, process);
     if (net::is_loopback(process.endpoint))
-        return start + "; if it runs, it is paused or disconnected, so resume it instead";
+        return "resume it if it is paused or disconnected; otherwise, " + start;
     for (const std::string& host : links.isolated) {
         const auto answers_elsewhere = [&](const Process& one) {
             return one.failure.empty() && one.endpoint.host != host;
@@ -250,6 +250,16 @@ std::string slots_without_voter(const Facts& facts, std::string_view group) {
     return "some processes";
 }
 
+/// `last`: see last_with_data().
+std::string remedy_without_leader(std::string_view group, const Process* last) {
+    if (last == nullptr) return "start or repair more of its processes: it needs a majority";
+    return std::format("a majority has no vote. If their data is lost, stop the {1} servers and {0}, which "
+                       "has the newest data, and run "
+                       "bookstorectl recover --group={1} --others-are-gone on the data directory of {0}; "
+                       "see docs/operate/restore.md#recover-from-a-lost-majority",
+                       last->name, group);
+}
+
 /// From the first frontend that knows the roster of `group`.
 void check_roster(const Facts& facts, std::string_view group, Check& check) {
     const std::string where = std::string(group) + " group";
@@ -388,15 +398,8 @@ void check_votes(const Facts& facts, Check& check) {
         const std::string where = std::string(group) + " group";
         const Process* last = leaders == 0 ? last_with_data(facts, group) : nullptr;
         if (leaders == 0)
-            check.error(
-                std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
-                last == nullptr
-                    ? "start or repair more of its processes: it needs a majority"
-                    : std::format(
-                          "a majority has lost its data, and {0} has the newest. Stop the group's processes, "
-                          "and run bookstorectl recover --group={1} --others-are-gone on the data directory "
-                          "of {0}; see docs/operate/restore.md#recover-from-a-lost-majority",
-                          last->name, group));
+            check.error(std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
+                        remedy_without_leader(group, last));
         if (last == nullptr && highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
             check.warning(
                 "votes-missing", where,

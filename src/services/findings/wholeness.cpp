@@ -22,7 +22,8 @@ bool takes_part(const Process& process, std::string_view group) {
 bool is_voting(const Process& process, std::string_view group) {
     if (process.name.starts_with(group)) return is_serving(process);
     return takes_part(process, group) && total(process, "bookstored_raft_without_vote", group) == 0 &&
-           total(process, "bookstored_raft_behind", group) == 0;
+           total(process, "bookstored_raft_behind", group) == 0 &&
+           total(process, "bookstored_raft_failed", group) == 0;
 }
 
 /// An even number of replicas gets a tie-breaker.
@@ -79,6 +80,14 @@ std::vector<std::string> find_missing_without(const Facts& facts, const std::set
             missing.push_back(std::format("the {} group would have {} of {} votes, and needs {}", group,
                                           votes, voters, voters / 2 + 1));
     }
+    for (const std::string_view group : groups) {
+        const auto takes_writes = [&](const Process& one) {
+            return one.name.starts_with(group) && is_serving(one) &&
+                   total(one, "bookstored_disk_free_bytes") >= total(one, "bookstored_disk_reserve_bytes");
+        };
+        if (missing.empty() && std::ranges::none_of(others, takes_writes))
+            missing.push_back(std::format("the {} group would have no server with room on its disk", group));
+    }
     const auto sells = [](const Process& one) { return one.name.starts_with("frontend") && is_serving(one); };
     if (std::ranges::none_of(others, sells)) missing.emplace_back("no frontend would serve");
     if (missing.empty()) return missing;
@@ -102,7 +111,11 @@ const Process* last_with_data(const Facts& facts, std::string_view group) {
         return total(process, "bookstored_raft_without_vote", group) > 0;
     };
     const auto lost = static_cast<std::size_t>(std::ranges::count_if(facts.processes, has_no_vote));
-    if (lost <= votes_wanted(facts, group) / 2) return nullptr;
+    const auto is_silent = [&](const Process& process) {
+        return process.name.starts_with(group) && !process.failure.empty();
+    };
+    if (std::ranges::any_of(facts.processes, is_silent) || lost <= votes_wanted(facts, group) / 2)
+        return nullptr;
 
     const auto version = [&](const Process& process) {
         return has_no_vote(process) ? 0 : total(process, "bookstored_raft_applied_index", group);

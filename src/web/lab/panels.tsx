@@ -146,12 +146,10 @@ export function Follow({player, moment}: {player: Player; moment: Moment}) {
 }
 
 const commandLevels = ['action', 'repair', 'members'];
-const first_frontend_slot = 128; ///< that of a tie-breaker on frontend-0
 
 /** A line of a log about the members of a group, in plain words. */
 function memberText(text: string): string | undefined {
-    const [, what, group, slot] = /^([\w -]+?)(?::.*)? group=(catalog|order)(?: replica=(\d+))?/.exec(text) ?? [];
-    const id = Number(slot), name = id < first_frontend_slot ? `${group}-${id}` : `frontend-${id - first_frontend_slot}`;
+    const [, what, group, name] = /^([\w -]+?)(?::.*)? group=(catalog|order)(?: replica=(\S+))?/.exec(text) ?? [];
     switch (what) {
     case 'promotes a learner': return `gives ${name} a vote`;
     case 'removes a member': return `takes ${name} out of ${groupNames[group as Group]}`;

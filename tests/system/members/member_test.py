@@ -95,7 +95,7 @@ class Member(Members):
             self.assertFalse(groups['order']['degraded'])
             return groups['catalog'].get('without_voter') == [{'slot': slot, 'address': address}]
         wait_until(degraded, what='the frontend seeing the slot empty')
-        self.assertIn(f'the catalog group is degraded: no voter in slot {slot} ({address})', self.ctl('status'))
+        self.assertIn(f'the catalog group is degraded: no voter in slot {slot} ({address})', self.run_ctl('status').stdout)
 
     def test_errors_say_what_is_allowed(self):
         for wrong in (('member', 'list', 'frontend'), ('member', 'remove', 'catalog', '12'), ('member', 'add', 'catalog', 'x'), ('member', 'fly')):

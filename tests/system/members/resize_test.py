@@ -154,7 +154,7 @@ class TieBreaker(unittest.TestCase):
         fourth.start()
         operator.wait_until_done()
         leaders = ''.join(process.log.read_text() for process in shop.of('catalog'))
-        self.assertEqual(['3', '128'], re.findall(r'promotes a learner.* replica=(\d+)', leaders))
+        self.assertEqual(['catalog-3', 'frontend-0'], re.findall(r'promotes a learner.* replica=(\S+)', leaders))
 
 
 class Refusals(unittest.TestCase):

@@ -92,7 +92,7 @@ class ShopId(unittest.TestCase):
             process.start()
         shop.wait_settled()
         self.assertEqual(own, id_of(shop))
-        self.assertIn(f'shop id: {own}', self.ctl(shop, 'status'))
+        self.assertIn(f'shop id: {own}', self.ctl(shop, 'status', f'--wait={TIMEOUT_S}'))
 
     def test_a_second_shop_at_the_address_of_a_member_stops(self) -> None:
         shop, second = self.shop(3), self.shop()

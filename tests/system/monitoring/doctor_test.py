@@ -60,7 +60,7 @@ class Doctor(unittest.TestCase):
             self.assertEqual(1, done.returncode, done.stderr)
             found = {(c['check'], f['severity'], f['where'], f['problem'], f['remedy']) for c in json.loads(done.stdout)['checks'] for f in c['findings']}
             checks = [check for check, *_ in sorted(found)]
-            self.assertEqual(['backup', *8 * ['certificates'], 'configuration', 'processes'], checks, found)
+            self.assertEqual([*8 * ['certificates'], 'configuration', 'processes'], checks, found)
             by_check = {finding[0]: finding for finding in found}
             self.assertEqual(('error', f'catalog-2 ({shop["catalog", 2].address})'), by_check['processes'][1:3])
             self.assertIn('on its host, start catalog-2', by_check['processes'][4])

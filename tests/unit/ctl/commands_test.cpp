@@ -252,16 +252,17 @@ TEST_CASE("status shows damaged disks, slots without a voter, and findings", "[c
             R"("findings":[{"severity":"warning","where":"shop","problem":"no backup"}]})"));
     const Ran ran = at(shop.address(), {"status"});
     CHECK(ran.status == 0);
-    CHECK(ran.out ==
-          "The shop as h:9 sees it\n"
-          "ROLE   ID  ADDRESS  STATE  LEADER  VERSION  DIGEST  VERIFIED          LAST SEEN\n"
-          "order   0  h:1      up                   1  aa      damaged           12:00:00\n"
-          "order   1  h:1      up                   1  aa      2026-01-30 23:59  12:00:00\n"
-          "order   2  h:1      up                   1  aa      not yet           12:00:00\n"
-          "order 0 has a damaged disk: page 7\n"
-          "order 2 accepts no writes: the disk is full\n"
-          "the order group is degraded: no voter in slot 2 (h:3)\n"
-          "\nwarning: shop: no backup\nbookstorectl doctor names the remedies.\n\nThe shop is whole.\n");
+    CHECK(ran.out == "The shop as h:9 sees it\n"
+                     "ROLE   ID  ADDRESS  STATE  LEADER  VERSION  DIGEST  VERIFIED          LAST SEEN\n"
+                     "order   0  h:1      up                   1  aa      damaged           12:00:00\n"
+                     "order   1  h:1      up                   1  aa      2026-01-30 23:59  12:00:00\n"
+                     "order   2  h:1      up                   1  aa      not yet           12:00:00\n"
+                     "order 0 has a damaged disk: page 7\n"
+                     "order 2 accepts no writes: the disk is full\n"
+                     "the order group is degraded: no voter in slot 2 (h:3)\n"
+                     "\nwarning: shop: no backup\n"
+                     "Findings can be some seconds old. bookstorectl doctor checks anew, and names the "
+                     "remedies.\n\nThe shop is whole.\n");
 }
 
 TEST_CASE("watching continues after a failure", "[ctl][commands]") {

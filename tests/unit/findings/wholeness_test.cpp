@@ -56,6 +56,10 @@ TEST_CASE("a shop can spare a process while majorities and a frontend remain", "
           Texts{"the catalog group would have 1 of 3 votes, and needs 2"});
     CHECK(find_missing_without(facts, {"frontend-0", "frontend-1"}) == Texts{"no frontend would serve"});
 
+    facts.processes[1] = process("catalog-1", 21, "bookstored_disk_free_bytes{group=\"catalog\"} 1\n");
+    CHECK(find_missing_without(facts, {"catalog-0"}) ==
+          Texts{"the catalog group would have no server with room on its disk"});
+
     lose_disk(facts.processes[1]);
     CHECK(find_missing_without(facts, {"catalog-1"}).empty());
     CHECK(find_missing_without(facts, {"catalog-0"}) ==

@@ -112,7 +112,8 @@ TEST_CASE("the next process waits for the lock of one that was just killed", "[s
     const Holder holder(folder.path());
     ::kill(holder.pid(), SIGKILL);
     const DataDirectory directory(folder.path());
-    CHECK(read_file(folder.path() / "lock") == std::to_string(::getpid()) + "\n");
+    CHECK(read_file(folder.path() / "lock").starts_with(std::to_string(::getpid()) + "\n"));
+    CHECK(directory.was_left_uncleanly());
 }
 
 TEST_CASE("a data directory can be locked on a full disk", "[storage][directory][fault]") {
