@@ -211,6 +211,7 @@ leave() {
     ! type close_shop >/dev/null 2>&1 || close_shop
     [ -z "$_keeps" ] || save_shop "$work/shop"
     ! type clean_up >/dev/null 2>&1 || (clean_up)
+    [ $_status -ne 1 ] || [ "$hosts" = lab ] || what_is_missing "$config" | sed "s/^/$drill: left for you to mend: /"
     if [ -n "$_keeps" ]; then
         rm -f "$work/cluster" "$work/administrator" "$work/buyer" # they have the shop's tokens
         say "the logs, the answers and the data are in $work"
@@ -280,7 +281,7 @@ whole_again() {
 
 # orders_since: "number key" of every order from the first to the last that the buyer got, and some beyond.
 orders_since() {
-    _range=$(awk '$3 == 201 { if (!n++ || $5 < least) least = $5; if ($5 > most) most = $5 } END { if (n) printf "[%d-%d]", least, most + 20 }' "$work/buy")
+    _range=$(awk '$3 == 201 { if (!n++ || $5 < least) least = $5; if ($5 > most) most = $5 } END { if (n) printf "[%.0f-%.0f]", least, most + 20 }' "$work/buy")
     [ -n "$_range" ] || return 0
     set --
     [ ! -e "$work/administrator" ] || set -- -H "@$work/administrator"

@@ -112,6 +112,10 @@ is_in_condition() {
     [ "$(condition_of "$1")" = "$2" ]
 }
 
+has_not_pid() {
+    [ "$(process_of "$1" | cut -d' ' -f1)" != "$2" ]
+}
+
 # choose NAME [CONDITION...]: sets `chosen` to that process. catalog-leader and order-leader mean the present leader. With
 # conditions, they first mean the latest process that was chosen by that name, and is in one of them.
 former_leaders=''
@@ -131,7 +135,7 @@ choose() {
         ! is_disturbed "$_former" || _condition=disturbed
         case " $* " in *" $_condition "*) chosen=$_former && return 0 ;; esac
     done
-    chosen=$(wait_leader "${1%-*}")
+    chosen=$(wait_leader "${1%-*}") || exit 1 # also in a condition, where set -e is off
     former_leaders="$chosen $former_leaders"
 }
 
@@ -155,7 +159,10 @@ signal_to() {
 
 # crash NAME: kill -9, and it stays down.
 crash() {
-    signal_to KILL "${1:-}"
+    choose "${1:-}"
+    _victim=$(process_of "$chosen" | cut -d' ' -f1)
+    signal_to KILL "$chosen"
+    comes_true "$chosen is still there after kill -9" has_not_pid "$chosen" "$_victim"
     wait_down "$chosen"
 }
 
@@ -274,7 +281,7 @@ call_between() {
     on "$_from" "$_call"
 }
 
-# is_cut NAME OTHER: a call is not answered, or cannot connect.
+# is_cut NAME OTHER: a call is not answered. Of a process that is paused or down, this tells nothing.
 is_cut() {
     _status=0
     call_between "$1" "$2" --max-time 0.3 || _status=$?

@@ -85,8 +85,9 @@ step_slow() {
     [ "$hosts" = lab ] || fail 'only the lab can slow a process down; scripts/fault/slow-link delays a host'
     choose "$1"
     lab_command slow "$chosen"
-    slowed="$slowed $chosen"
-    ! call_between "$(members | grep -v -x -e "$chosen" | head -n 1)" "$chosen" --max-time 0.2 || fail "$chosen still answers at once"
+    slowed="$slowed $chosen" _is_slow=''
+    call_between "$(members | grep -v -x -e "$chosen" | head -n 1)" "$chosen" --max-time 0.2 || [ $? -ne 28 ] || _is_slow=yes
+    [ -n "$_is_slow" ] || fail "calls to $chosen are not delayed"
     say "$chosen was slowed down"
 }
 

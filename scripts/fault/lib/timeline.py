@@ -170,7 +170,7 @@ class Picture:
             x += 7.3 * len(words) + 40
         if has_violations:
             self.ring(x, self.y - 4)
-            self.text(x + 14, self.y, 'no correct shop answers so', 'wrong')
+            self.text(x + 14, self.y, 'violation', 'wrong')
         self.y += LINE
 
     def document(self) -> str:
