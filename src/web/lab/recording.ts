@@ -121,6 +121,7 @@ export interface Moment {
     purchases: Purchases;
     member_changes?: Partial<Record<Group, {state: 'in_progress' | 'refused'; detail: string} | null>>; ///< as its leader describes them
     resting?: boolean;       ///< the customers
+    not_whole?: true; ///< by the judgement of a frontend
     no_invalidation?: boolean;
     recovering?: boolean;
     damage_allowed?: boolean; ///< a safeguard was left out since the counts began

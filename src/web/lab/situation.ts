@@ -163,6 +163,7 @@ function presentOf(moment: Moment, detours: Detour[], is_damaged: boolean): Sent
     if (moment.no_invalidation) return {tone: 'warn', text: 'Invalidation is off, so caches keep outdated answers. Starting a lesson switches it on.'};
     if (resting && request?.kind === 'buy' && request.status === 0)
         return {tone: 'warn', text: 'A customer has no answer, and does not know whether the book is bought.'};
+    if (moment.not_whole) return {tone: 'warn', text: 'The shop sells, but not every replica is known to vote yet.'};
     return {tone: 'good', text: `${is_damaged ? 'Now' : 'All is well:'} ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
 }
 

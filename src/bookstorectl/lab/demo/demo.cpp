@@ -299,6 +299,7 @@ private:
             if (customers_.resting()) moment["resting"] = true;
             if (customers_.is_damage_allowed()) moment["damage_allowed"] = true;
             if (!cluster_.invalidates()) moment["no_invalidation"] = true;
+            if (!cluster_.is_whole()) moment["not_whole"] = true;
             if (cluster_.is_recovering()) moment["recovering"] = true;
             if (requests_.latest().number != 0) moment["request"] = describe_request();
             timeline_.add(moment);

@@ -337,7 +337,9 @@ awaitable<void> Cluster::read_status(std::size_t process) {
         asked + base::milliseconds(status.at("lease").at("remaining_ms").to_number<std::int64_t>());
     view.cache_hits = status.at("cache").at("hits").to_number<std::uint64_t>();
     view.cache_misses = status.at("cache").at("misses").to_number<std::uint64_t>();
-    if (view.ready) read_members(status);
+    if (!view.ready) co_return;
+    is_whole_ = status.at("whole").as_bool();
+    read_members(status);
 }
 
 /// /resync answers from the server's own data, current or not.

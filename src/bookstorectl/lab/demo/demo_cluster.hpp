@@ -129,6 +129,8 @@ public:
     /// Runs `bookstorectl recover` on the disk of this replica, whose group is dead otherwise. Then starts
     /// the group, with empty disks for the others. A failure is an event.
     void recover(std::size_t process);
+    /// By the latest status of a ready frontend.
+    bool is_whole() const { return is_whole_; }
     bool is_recovering() const { return recovering_; }
     /// Whether to ask each catalog server for its stock of `followed_book` after each change.
     void watch_stock(bool watches);
@@ -187,7 +189,7 @@ private:
     TaskGroup* tasks_ = nullptr; ///< from start() on
     bool watches_stock_ = false;
     bool invalidates_ = true, recovering_ = false;
-    bool stopping_ = false;
+    bool is_whole_ = false, stopping_ = false;
 };
 
 } // namespace bookstore::ctl::demo
