@@ -2,11 +2,11 @@
 import itertools
 import json
 import random
-import re
 import shutil
 import signal
 import subprocess
 import unittest
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from support.shop import BIN, TEST_ALL, TIMEOUT_S, Shop, wait_until
@@ -86,16 +86,19 @@ class Whole(unittest.TestCase):
                 return any(shop.order((1, 1), key='one', frontend=id_, repeat=False).status == 201 for id_ in frontends)
             if said.returncode == 0:
                 wait_until(sells, what=f'a sale with seed {seed}')
-                return True
+                return 'yes, and it sells'
             missing = ' '.join(json.loads(said.stdout)['missing'])
-            # A process that is starting, or an election, may end by itself.
-            if not re.search(f'{processes[1].name} (does not answer|has a tie)|is not ready', missing):
-                self.assertFalse(sells(), f'seed {seed}: {missing}')
-            return False
+            if not sells():
+                return 'no, and it stops'
+            # Only a start or an election ends by itself.
+            self.assertRegex(missing, f'{processes[1].name} (does not answer|has a tie)|is not ready', f'seed {seed}')
+            return 'no, but a process has caught up meanwhile'
 
     def test_status_knows_which_processes_the_shop_can_spare(self):
         with ThreadPoolExecutor(3) as pool:
-            self.assertEqual({True, False}, set(pool.map(self.try_without, range(50 if TEST_ALL else 6))))
+            results = Counter(pool.map(self.try_without, range(50 if TEST_ALL else 6)))
+        print(results)
+        self.assertLessEqual({'yes, and it sells', 'no, and it stops'}, set(results))
 
     def test_status_needs_no_frontend_and_a_change_says_that_it_was_not_done(self):
         shop = self.open(3, 1, 1)
@@ -110,10 +113,12 @@ class Whole(unittest.TestCase):
         shop['order', 0].signal(signal.SIGSTOP)
         self.assertEqual('urn:bookstored:outcome-unknown', shop.order((1, 1), repeat=False).json()['type'])
         shop.kill('order', 0)
-        wait_until(lambda: shop.order((1, 1), repeat=False).json()['type'] == 'urn:bookstored:not-done', what='the refusal')
+        wait_until(lambda: shop.order((1, 1), repeat=False).json()['type'] == 'urn:bookstored:not-done',
+                   what='the refusal')
 
         shop.kill('frontend', 0)
-        self.assertRegex(self.says(shop, 'status', status=1), r'(?s)catalog +1 +\S+ +down.*not whole.*frontend-0 does not answer')
+        self.assertRegex(self.says(shop, 'status', status=1),
+                         r'(?s)catalog +1 +\S+ +down.*not whole.*frontend-0 does not answer')
 
     def test_the_logs_tell_of_a_crash_and_the_metrics_of_the_round_robin(self):
         shop = self.open(2, 2, 1)
@@ -121,7 +126,8 @@ class Whole(unittest.TestCase):
         replica.signal(signal.SIGABRT)
         self.assertEqual(-signal.SIGABRT, replica.popen.wait(TIMEOUT_S))
         self.assertRegex(replica.log.read_text(), r'(?s)SIGABRT received.*bookstore::server::')
-        wait_until(lambda: 'bookstored_replica_state{replica="catalog-1"} 0' in shop.get('/metrics').text, what='the metric')
+        wait_until(lambda: 'bookstored_replica_state{replica="catalog-1"} 0' in shop.get('/metrics').text,
+                   what='the metric')
         for _ in range(4):
             shop.bought((1, 1))
         for name in ('order-0', 'order-1'):
@@ -130,7 +136,8 @@ class Whole(unittest.TestCase):
         replica.log.write_text('')
         shop.restart('catalog', 1)
         log = replica.log.read_text()
-        self.assertRegex(log, r'(?s)started release=\d.*did not stop cleanly.*leader=\w+-\d.*serving after a resync .*to_version=\d+ ms=')
+        self.assertRegex(log, r'(?s)started release=\d.*did not stop cleanly.*leader=\w+-\d.*'
+                              r'serving after a resync .*to_version=\d+ ms=')
         self.assertNotRegex(log, r'new feature level|peer=127')
         self.assertEqual(0, replica.stop())
         replica.log.write_text('')
@@ -140,9 +147,11 @@ class Whole(unittest.TestCase):
     def test_a_shop_with_secrets_sells_nothing_to_the_pages_of_other_sites(self):
         with Shop(1, 1, 1, '[frontend]\nallowed-origins = https://friend.example\n', credentials=True) as shop:
             shop.start()
-            for status, headers in ((403, {'Origin': 'https://other.example'}), (200, {'Origin': 'https://friend.example'}),
+            for status, headers in ((403, {'Origin': 'https://other.example'}),
+                                    (200, {'Origin': 'https://friend.example'}),
                                     (200, {'Host': 'any.name.example'})):
-                self.assertEqual(status, shop.post('/buy?item=1', headers={'Idempotency-Key': 'one', **headers}).status, headers)
+                answer = shop.post('/buy?item=1', headers={'Idempotency-Key': 'one', **headers})
+                self.assertEqual(status, answer.status, headers)
 
 
 if __name__ == '__main__':

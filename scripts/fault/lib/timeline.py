@@ -1,8 +1,8 @@
 """Draws a run of scripts/fault/random as SVG: its faults, its leaders, and each request's time and outcome.
 Usage: timeline.py FOLDER TITLE
 
-The folder has the lab's `recording`, and `requests`, `history` and `result` of `bookstorectl torture`. After a violation it
-also has `violations`, from `check-history`. All times are those of the host's monotonic clock."""
+The folder has the lab's `recording`, and `requests`, `history` and `result` of `bookstorectl torture`. After a
+violation it also has `violations`, from `check-history`. All times are those of the host's monotonic clock."""
 import json
 import math
 import sys
@@ -14,11 +14,12 @@ from typing import Any
 
 # In pixels.
 LEFT, RIGHT, LINE, PLOT_HEIGHT = 130, 30, 18, 340
-WIDTH_MIN, SECOND = 1000, 28
+WIDTH_MIN, SECOND, LETTER = 1000, 28, 7.3
 LABEL_ROWS, TEXT_LINES_MAX = 3, 22
 LEAST_MS, DECADES = 0.1, 5
 
-OUTCOMES = {'read': 'read', 'write': 'change', 'refused': 'refused: no effect', 'unknown': 'no answer, or outcome unknown'}
+OUTCOMES = {'read': 'read', 'write': 'change', 'refused': 'refused: no effect',
+            'unknown': 'no answer, or outcome unknown'}
 STYLE = """
 svg { --paper: #fdfcf9; --ink: #1d2430; --grid: #e6e3da; --read: #8a94a3; --write: #2f6fb0; --refused: #d98a1f;
       --unknown: #8a3fb0; --wrong: #c62f38; --leader: #cfe3d4 }
@@ -26,7 +27,8 @@ svg { --paper: #fdfcf9; --ink: #1d2430; --grid: #e6e3da; --read: #8a94a3; --writ
       --unknown: #c48be0; --wrong: #f0797e; --leader: #27452f } }
 text { font: 12px ui-monospace, Menlo, Consolas, monospace; fill: var(--ink); white-space: pre }
 .title { font-size: 15px; font-weight: bold } .end { text-anchor: end } .middle { text-anchor: middle }
-.paper { fill: var(--paper) } .grid { stroke: var(--grid) } .leader { fill: var(--leader); stroke: var(--paper) }
+.paper { fill: var(--paper) } .grid { stroke: var(--grid); stroke-width: 1 }
+.leader { fill: var(--leader); stroke: var(--paper) }
 .fault { fill: var(--ink); opacity: .08 } .wrong { fill: var(--wrong) }
 .ring { fill: none; stroke: var(--wrong); stroke-width: 2.5 }
 path { stroke-linecap: round; stroke-width: 3 } .refused, .unknown { stroke-width: 5 }
@@ -82,7 +84,8 @@ def read_recording(file: Path) -> tuple[list[Span], dict[str, list[Span]]]:
 
         before, now = now, head['began_us'] / 1e6 + moment['time_ms'] / 1e3
         for group, spans in leaders.items():
-            term, name = max((process.get('leads', {}).get(group, 0), name) for name, process in zip(names, moment['processes']))
+            terms = [process.get('leads', {}).get(group, 0) for process in moment['processes']]
+            term, name = max(zip(terms, names))
             if term and spans and (spans[-1].label, spans[-1].ended) == (name, before):
                 spans[-1].ended = now
             elif term:
@@ -112,8 +115,8 @@ class Picture:
     def box(self, span: Span, y: float, height: float, css: str) -> float:
         """Returns its width."""
         width = self.x(span.ended) - self.x(span.began)
-        self.parts.append(f'<rect x="{self.x(span.began):.1f}" y="{y:.0f}" width="{width:.1f}" height="{height:.0f}" class="{css}">'
-                          f'<title>{escape(span.label)}</title></rect>')
+        self.parts.append(f'<rect x="{self.x(span.began):.1f}" y="{y:.0f}" width="{width:.1f}" '
+                          f'height="{height:.0f}" class="{css}"><title>{escape(span.label)}</title></rect>')
         return width
 
     def ring(self, x: float, y: float) -> None:
@@ -125,7 +128,8 @@ class Picture:
         for number, fault in enumerate(faults):
             offset = number % LABEL_ROWS * LINE
             self.box(fault, self.y + offset, LABEL_ROWS * LINE - offset + shaded_below, 'fault')
-            self.text(min(self.x(fault.began) + 2, LEFT + self.length + RIGHT - 7.3 * len(fault.label)), self.y + offset + 13, fault.label)
+            last_x = LEFT + self.length + RIGHT - LETTER * len(fault.label)
+            self.text(min(self.x(fault.began) + 2, last_x), self.y + offset + 13, fault.label)
         self.y += LABEL_ROWS * LINE
 
     def draw_leaders(self, group: str, spans: list[Span]) -> None:
@@ -146,13 +150,14 @@ class Picture:
 
         for decade in range(DECADES + 1):
             y = self.y - PLOT_HEIGHT * decade / DECADES
-            self.parts.append(f'<line x1="{LEFT}" x2="{LEFT + self.length:.0f}" y1="{y:.0f}" y2="{y:.0f}" class="grid"/>')
+            self.parts.append(f'<path d="M{LEFT} {y:.0f}h{self.length:.0f}" class="grid"/>')
             self.text(LEFT - 10, y + 4, f'{LEAST_MS * 10 ** decade:g} ms', 'end')
         points = defaultdict(set)
         for request in requests:
             points[request.label].add(place(request))
         for outcome in OUTCOMES:
-            self.parts.append(f'<path class="{outcome}" d="{"".join(f"M{x} {y}h0" for x, y in sorted(points[outcome]))}"/>')
+            dots = ''.join(f'M{x} {y}h0' for x, y in sorted(points[outcome]))
+            self.parts.append(f'<path class="{outcome}" d="{dots}"/>')
         for violation in violations:
             self.ring(*place(violation))
 
@@ -167,16 +172,18 @@ class Picture:
             words = f'{meaning} ({sum(request.label == outcome for request in requests)})'
             self.parts.append(f'<path class="{outcome}" d="M{x:.0f} {self.y - 4:.0f}h6"/>')
             self.text(x + 14, self.y, words)
-            x += 7.3 * len(words) + 40
+            x += LETTER * len(words) + 40
         if has_violations:
             self.ring(x, self.y - 4)
             self.text(x + 14, self.y, 'violation', 'wrong')
         self.y += LINE
 
     def document(self) -> str:
-        size = f'{LEFT + self.length + RIGHT:.0f}', f'{self.y + LINE:.0f}'
-        return '\n'.join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{size[0]}" height="{size[1]}" viewBox="0 0 {" ".join(size)}">',
-                          f'<style>{STYLE}</style>', '<rect width="100%" height="100%" class="paper"/>', *self.parts, '</svg>'])
+        width, height = round(LEFT + self.length + RIGHT), round(self.y + LINE)
+        return '\n'.join([
+            f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}"',
+            f'viewBox="0 0 {width} {height}">',
+            f'<style>{STYLE}</style>', '<rect width="100%" height="100%" class="paper"/>', *self.parts, '</svg>'])
 
 
 def draw(folder: Path, title: str) -> str:

@@ -422,7 +422,8 @@ LEFT_OUT = {
                          'DELETE /v1/sign-in'),
     'are parts of a backup or a page': ('GET /v1/backup', 'POST /v1/backup', 'DELETE /v1/backup', 'GET /web/'),
     'change or examine the cluster': (
-        'GET /crashed', 'GET /invalidate', 'POST /v1/members', 'POST /v1/leadership', 'DELETE /v1/members', 'POST /v1/notice',
+        'GET /crashed', 'GET /invalidate', 'POST /v1/members', 'DELETE /v1/members', 'POST /v1/notice',
+        'POST /v1/leadership',
         *(f'bookstorectl {name}' for name in ('setup', 'init', 'host', 'doctor', 'recover', 'upgrade'))),
     'are tools for tests': tuple(f'bookstorectl {name}' for name in (
         'demo', 'simulate', 'bench', 'torture', 'check-history', 'stripe-stand-in')),
