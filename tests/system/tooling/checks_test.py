@@ -322,13 +322,15 @@ class HollowPages(unittest.TestCase):
             'function(embedded_source)\nendfunction()\nbookstore_embed_folder(layer src/web/a scope::files)\n')
         subprocess.run(['cmake', '-B', 'build', '-G', 'Ninja', f'-DBOOKSTORE_HOLLOW_PAGES={hollow}'], cwd=top,
                        check=True, capture_output=True, timeout=TIMEOUT_S)
-        return (top / 'build/embedded/files.cpp').read_text()
+        return (top / 'build/embedded/files.cpp').read_text().replace(str(top), '')
 
     def test_only_the_html_reaches_the_sanitizer(self):
         before = self.embedded('AAAAAAAA', 'a()', '<p>')
         self.assertEqual(before, self.embedded('ZZZZZZZ2', 'b()', '<p>'))
         self.assertNotEqual(before, self.embedded('AAAAAAAA', 'a()', '<b>'))
-        self.assertRegex(self.embedded('AAAAAAAA', 'a()', '<p>', 'OFF'), r'shop-AAAAAAAA.js",\s+{"\\x61\\x28\\x29"')
+        whole = self.embedded('AAAAAAAA', 'a()', '<p>', 'OFF')
+        self.assertIn('#embed "/src/web/a/shop-AAAAAAAA.js"', whole)
+        self.assertNotEqual(whole, self.embedded('AAAAAAAA', 'b()', '<p>', 'OFF'), 'ccache would miss the change')
 
 
 class Stages(unittest.TestCase):
