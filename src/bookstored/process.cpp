@@ -726,9 +726,6 @@ int run(const cluster::Config& configured, Reread reread) {
         base::log::warning("UNSAFE: guarantees are switched off, for measurements only", {{"unsafe", key}});
     Certificates certificates(config);
     const storage::DataDirectory directory(config.data_dir);
-    base::log::info(
-        "started",
-        {{"release", config.program_version}, {"pid", ::getpid()}, {"data", config.data_dir.string()}});
     if (directory.was_left_uncleanly())
         base::log::warning("the last run did not stop cleanly: it was killed, crashed or lost power");
     if (std::filesystem::exists(config.permit())) config.needs_permit = false;
@@ -741,6 +738,9 @@ int run(const cluster::Config& configured, Reread reread) {
     if (needs_own_public_listener(sockets, config))
         for (const net::Endpoint& address : config.public_addresses)
             http::check_address(address, true);
+    base::log::info(
+        "started",
+        {{"release", config.program_version}, {"pid", ::getpid()}, {"data", config.data_dir.string()}});
     Process process(config, std::move(reread), std::move(certificates), directory, sockets);
     return process.run();
 }

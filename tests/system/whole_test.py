@@ -136,7 +136,7 @@ class Whole(unittest.TestCase):
         replica.log.write_text('')
         shop.restart('catalog', 1)
         log = replica.log.read_text()
-        self.assertRegex(log, r'(?s)started release=\d.*did not stop cleanly.*leader=\w+-\d.*'
+        self.assertRegex(log, r'(?s)did not stop cleanly.*started release=\d.*leader=\w+-\d.*'
                               r'serving after a resync .*to_version=\d+ ms=')
         self.assertNotRegex(log, r'new feature level|peer=127')
         self.assertEqual(0, replica.stop())
