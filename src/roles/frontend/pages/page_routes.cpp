@@ -1,5 +1,7 @@
 // /v1/pages: the owner's pages as data. pages/shop_pages.cpp renders them.
 
+#include <bookstore/protocol/json.hpp>
+
 #include "roles/frontend/routes.hpp"
 #include "services/papers/markdown.hpp"
 
