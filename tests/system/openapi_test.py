@@ -4,6 +4,7 @@ import hmac
 import json
 import re
 import socket
+import subprocess
 import time
 import unittest
 import urllib.parse
@@ -12,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import http, schemas
 from support.open_library import OpenLibrary
-from support.shop import TOP, Shop, wait_until
+from support.shop import BIN, TOP, Shop, wait_until
 from support.stripe import WEBHOOK_SECRET, StripeStandIn, events_of
 
 DOCUMENT = json.loads((TOP / 'docs' / 'openapi.json').read_text())
@@ -30,7 +31,7 @@ JPEG = b'\xff\xd8\xff'
 
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
-          'handOverLeadership': {'slot': 9},
+          'handOverLeadership': {'slot': 0},
           'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
           'uploadImage': JPEG, 'previewPage': {'markdown': '*Hello*'}, 'savePage': {'title': 'Us', 'markdown': 'Hello'},
@@ -150,6 +151,7 @@ REFUSALS = [
     ('getBackup', 404, {}),
     ('readBackup', 404, {}),
     ('addMember', 409, {}),
+    ('handOverLeadership', 409, dict(body={'slot': 9})),
     ('removeMember', 404, {}),
     *((name, status, dict(body={**BODIES[name], 'lines': [{'item': item}]}))
       for name in ('createReservation', 'createQuote', 'createCheckout') for status, item in ((404, 99_999), (409, 2))),
@@ -216,7 +218,7 @@ REFUSALS = [
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
 # 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait, or a report of millions of orders (tests/unit/roles/frontend).
 # The findings need a token only on the public listener (tests/unit/api/staff/staff_test.cpp).
-UNTRIED = {*(('handOverLeadership', status) for status in (202, 204, 409)),     # whole_test.py
+UNTRIED = {('handOverLeadership', 202),     # whole_test.py
            ('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
            ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/tills/till_test.cpp
@@ -373,6 +375,8 @@ class OpenApi(unittest.TestCase):
             self.try_images()
             saved = [self.ask('savePage', 'frontend', name=name).status for name in ('about', *range(32))]
             self.assertEqual([200] * 32 + [409], saved)
+            for first in (self.shop['catalog', 0], self.shop['order', 0]):      # only a leader answers handOverLeadership
+                subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', first.name], check=True)
             for operation in OPERATIONS.values():
                 for role in operation.roles if operation.name not in ('signIn', 'previewSignIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
