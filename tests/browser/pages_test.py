@@ -48,7 +48,7 @@ class Pages(unittest.TestCase):
             with self.subTest(path=path):
                 browser.driver.execute_cdp_cmd('Network.clearBrowserCache', {})
                 browser.open(path)
-                browser.find({'/': '.book', '/ui': 'h1', '/office': '.health li'}[path])
+                browser.find({'/': '.book', '/ui': 'h1', '/office': '.health .backed-up'}[path])
                 for late in ('.woff2', 'sort=newest&limit=50', 'v1/settings#0') if path == '/office' else ('.woff2',):
                     browser.wait_answer(late)
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'

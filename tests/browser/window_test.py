@@ -110,7 +110,8 @@ class Window(unittest.TestCase):
             self.proxy.faults['PUT'].append(problem(status, 'urn:bookstored:not-done', detail))
             owner.click('.save-bar .main')
             owner.find('.notice', shown)
-        self.assertEqual([self.proxy.keys[0]] * 2, self.proxy.keys)
+        first, second = filter(None, self.proxy.keys)     # a preview has no key
+        self.assertEqual(first, second)
 
     def test_a_page_beside_another_owner(self) -> None:
         owner = self.owner
