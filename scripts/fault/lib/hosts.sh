@@ -285,7 +285,8 @@ call_between() {
 is_cut() {
     _status=0
     call_between "$1" "$2" --max-time 0.3 || _status=$?
-    [ $_status -eq 28 ] || [ $_status -eq 7 ]
+    # No connection, a time-out, or a closed connection: the lab closes those that have lost something.
+    case $_status in 7 | 28 | 52 | 56) ;; *) return 1 ;; esac
 }
 
 # have_link NAME OTHER: there is a network between them that can be cut.
