@@ -285,8 +285,9 @@ call_between() {
 is_cut() {
     _status=0
     call_between "$1" "$2" --max-time 0.3 || _status=$?
-    # No connection, a time-out, or a closed connection: the lab closes those that have lost something.
-    case $_status in 7 | 28 | 52 | 56) ;; *) return 1 ;; esac
+    [ $_status -ne 28 ] && [ $_status -ne 7 ] || return 0
+    echo "a call from $1 to $2 has ended with curl's status $_status" >&2
+    return 1
 }
 
 # have_link NAME OTHER: there is a network between them that can be cut.
