@@ -18,6 +18,7 @@ awaitable<http::Response> send_stock_changes(Context& context, ChangeStock chang
                                              std::string advice) {
     auto request = request_to(http::Verb::post, "/v1/stock-changes", record::to_json(change));
     request.headers.emplace_back("Idempotency-Key", std::move(key));
+    add_confirmation(context, request);
     try {
         http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         require_success(response);
@@ -42,6 +43,10 @@ ChangeStock change_with_reason(const Options& options, StockMember member) {
     return change;
 }
 
+bool gives_price(const Options& options) {
+    return options.has("purchase-price") || options.has("purchase-discount") || options.has("purchase-total");
+}
+
 awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const Options& options = context.options;
     const bool is_delta = member == &StockChange::delta;
@@ -49,13 +54,15 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
                                               is_delta ? -shop::amount_max : 0, shop::amount_max);
     const ItemId item = co_await find_item(context.shop, options.arguments[0]);
     const auto price = options.setting("purchase-price"), discount = options.setting("purchase-discount");
-    auto asking = price ? fetch_decimals(context.shop) : shown_decimals(context);
+    const auto total = options.setting("purchase-total");
+    auto asking = price || total ? fetch_decimals(context.shop) : shown_decimals(context);
     const int decimals = co_await std::move(asking);
     http::Response response;
     shop::StockChanged changed;
     const bool is_delivery = is_delta && copies > 0;
-    if ((price || discount) && !is_delivery)
-        throw UsageError("--purchase-price and --purchase-discount: allowed only for copies that come");
+    if (gives_price(options) && !is_delivery)
+        throw UsageError(
+            "--purchase-total, --purchase-price and --purchase-discount: allowed only for copies that come");
     if (is_delta && !is_delivery && !options.has("reason") && !options.has("take-from-orders")) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
@@ -65,6 +72,8 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
         change.changes.push_back({.item = item, .purchase_discount = discount.value_or("")});
         if (price)
             change.changes.back().purchase_price = parse_book_price("--purchase-price", *price, decimals);
+        if (total)
+            change.changes.back().purchase_total = parse_book_price("--purchase-total", *total, decimals);
         change.changes.back().*member = copies;
         std::string advice = "; it may have been done: see `bookstorectl journal --item=" + decimal(item) +
                              "` before trying again";
@@ -87,20 +96,20 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     if (file && !options.arguments.empty())
         throw UsageError("'" + options.arguments.front() + "': allowed is either a book or --file");
     const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
-    if (file && (options.has("purchase-price") || options.has("purchase-discount")))
-        throw UsageError(
-            "--purchase-price and --purchase-discount: not with --file, which has them as columns");
+    if (file && gives_price(options))
+        throw UsageError("--purchase-total, --purchase-price and --purchase-discount: not with --file, which "
+                         "has them as columns");
     if (file) co_return co_await import_file(context, *file, purpose);
     if (options.arguments.size() < 2)
         throw UsageError(options.command + ": an argument is missing; usage: bookstorectl " +
                          options.command + " " + std::string(options.definition->synopsis));
     for (const std::string name :
-         {"columns", "defaults", "encoding", "dry-run", "add-new", "rows", "match", "replaces", "confirm"})
+         {"columns", "defaults", "encoding", "dry-run", "add-new", "rows", "match", "replaces"})
         if (options.has(name)) throw UsageError("--" + name + ": allowed only with --file");
     co_return co_await change_stock_of_book(context, member);
 }
 
-/// The command `count` lacks the last four options.
+/// The command `count` lacks the last five options.
 constexpr CommandOption stock_options[] = {
     {"file", "FILE", "Books and quantities, as CSV, xlsx or JSON; - is the\nstandard input."},
     {"take-from-orders", "",
@@ -121,6 +130,7 @@ constexpr CommandOption stock_options[] = {
     confirm_option,
     {"purchase-price", "AMOUNT", "Of one copy, without tax, e.g. 7.25. Default: the\nbook's last one."},
     {"purchase-discount", "PERCENT", "The same, as a discount off the list price without tax."},
+    {"purchase-total", "AMOUNT", "The same, as the sum that all the copies have cost."},
 };
 
 } // namespace
@@ -140,6 +150,7 @@ const Command restock_command{
         "A column of purchase prices or discounts values the copies; --columns=purchase_price=Net names "
         "one.\n"
         "A file that equals a booked delivery needs --confirm=repeated-delivery, or a new --key.\n"
+        "A purchase price above the selling price needs --confirm=purchase-price.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = stock_options,
     .arguments_max = 2,
@@ -155,7 +166,7 @@ const Command count_command{
         "\n"
         "The file is that of `restock --file`: rows about one book add up, and one refused row stops it.\n"
         "Books that it does not name keep their stock. Needs the admin credential when the shop has one.\n",
-    .options = std::span(stock_options).first(std::size(stock_options) - 4),
+    .options = std::span(stock_options).first(std::size(stock_options) - 5),
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::counted); },
 };

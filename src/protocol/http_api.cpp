@@ -152,6 +152,7 @@ http::Response response_to(const Outcome& outcome) {
             .with("ETag", entity_tag(outcome.book.change_number));
     else if constexpr (std::is_same_v<Outcome, shop::StockChanged> ||
                        std::is_same_v<Outcome, shop::ReturnedToSupplier> ||
+                       std::is_same_v<Outcome, shop::CardsImported> ||
                        std::is_same_v<Outcome, shop::Imported> || std::is_same_v<Outcome, shop::ImportRecord>)
         return http::json_response(record::to_json(outcome));
     else if constexpr (requires { outcome.refusal(); })

@@ -17,6 +17,9 @@ record::Problem problem_with_discount(const std::string& percent) {
 } // namespace
 
 record::Problem ImportedBook::problem() const {
+    if (purchase_total > 0 && stock <= 0) return "purchase_total needs a stock above 0";
+    if (purchase_total && !purchase_discount.empty())
+        return "give either purchase_total or purchase_discount";
     const auto found = problem_with_discount(purchase_discount);
     return found ? found : Book::problem();
 }
@@ -28,6 +31,9 @@ record::Problem EditBook::problem() const {
     if (patch.has("stock") && patch.values.delta) return "give either stock, which sets the number, or delta";
     if (patch.has("delta") != patch.values.delta.has_value()) return "delta must be an integer";
     if (patch.has("revalue") && !patch.values.purchase_price) return "revalue needs a purchase_price";
+    if (patch.has("purchase_total") &&
+        (!patch.values.purchase_total || patch.values.delta <= 0 || patch.has("purchase_price")))
+        return "purchase_total needs a delta above 0, and no purchase_price";
     return patch.problem();
 }
 
@@ -75,6 +81,14 @@ record::Problem ChangeGiftCard::problem() const {
                       : "with a method, amount must be below 0; a sale tops a card up";
 }
 
+record::Problem ImportGiftCards::problem() const {
+    std::set<std::string_view> hashes;
+    for (const ImportedCard& card : cards)
+        if (card.code.empty() || !hashes.insert(card.code.hash).second)
+            return "each of gift_cards must have a code of its own";
+    return std::nullopt;
+}
+
 void StockChange::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
 }
@@ -85,10 +99,11 @@ record::Problem StockChange::problem() const {
     if (isbn.empty() && !variant.empty()) return "variant needs an isbn";
     if (delta.has_value() == counted.has_value()) return "each change must have either delta or counted";
     if (version && !counted) return "version needs counted";
-    if (purchase_price && !purchase_discount.empty())
-        return "give either purchase_price or purchase_discount";
-    if ((purchase_price || !purchase_discount.empty()) && delta.value_or(0) <= 0)
-        return "purchase_price and purchase_discount need a delta above 0";
+    const auto prices = std::ranges::count(
+        std::array{purchase_price.has_value(), !purchase_discount.empty(), purchase_total.has_value()}, true);
+    if (prices > 1) return "give either purchase_price or purchase_discount, or a purchase_total";
+    if (prices > 0 && delta.value_or(0) <= 0)
+        return "purchase_total, purchase_price and purchase_discount need a delta above 0";
     const auto found = problem_with_discount(purchase_discount);
     return found ? found : problem_with_isbn(isbn);
 }

@@ -23,6 +23,8 @@ constexpr auto question_texts = std::to_array<QuestionText>({
      "The invoice would lack the seller, the tax number, or the recipient's name and address"},
     {"restored-card",
      "The gift card is held since a restore, which may have brought back money that was spent"},
+    {"purchase-price", "The purchase price of one copy is above the book's selling price, and may be "
+                       "mistyped or a line's total"},
 });
 
 } // namespace

@@ -67,7 +67,33 @@ struct CardHistory : shop::GiftCard {
     }
 };
 
+/// ISBNs and SKUs. The answer has those that a book or goods have.
+struct BookCodes {
+    std::vector<std::string> codes;
+    static constexpr auto fields() { return list(&BookCodes::codes); }
+};
+
 namespace json {
+
+struct FormerCard : GivenCode {
+    std::int64_t balance = 0;
+    static constexpr auto fields() {
+        return GivenCode::fields() + list(field("balance", &FormerCard::balance, shop::amount_rules));
+    }
+};
+
+/// POST /v1/gift-card-batches.
+struct CardBatch {
+    static constexpr std::size_t json_bytes_max = 128u << 10;
+
+    std::vector<FormerCard> gift_cards;
+    bool update = false;
+    static constexpr auto fields() {
+        return list(
+            field("gift_cards", &CardBatch::gift_cards, {.min = 1, .max = shop::CardChange::movements_max}),
+            field("update", &CardBatch::update, may_be_absent));
+    }
+};
 
 /// POST /v1/gift-cards.
 struct NewCard : SoldCard {
@@ -95,6 +121,7 @@ struct NewCardMovement {
 
 namespace method {
 inline constexpr Method<FindCards, CardPage> find_cards{0x100d, Callee::catalog};
+inline constexpr Method<BookCodes, BookCodes> find_book_codes{0x100e, Callee::catalog};
 // Order servers answer nothing while `ledger.db` catches up; the caller asks again.
 inline constexpr Method<ReadCard, std::optional<CardHistory>> read_card{0x2072, Callee::orders};
 } // namespace method

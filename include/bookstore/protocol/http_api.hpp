@@ -49,6 +49,12 @@ struct Confirmation {
     void read(http::Parameters& given);
 };
 
+/// ?dry_run=1 only previews a batch of an import.
+struct DryRun {
+    bool dry_run = false;
+    void read(http::Parameters& given) { given.flag("dry_run", dry_run); }
+};
+
 // Reads of the catalogue.
 
 /// Sets the topic from the parameter `name`, if that is there.

@@ -30,7 +30,7 @@ struct FoundDescriptions {
 };
 
 namespace method {
-/// Takes the encoded command shop::ImportBooks.
+/// Takes the encoded command shop::ImportBooks or shop::ImportGiftCards.
 inline constexpr Method<std::string, shop::Outcome> preview_import{0x1006, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
 inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};

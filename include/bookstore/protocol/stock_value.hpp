@@ -80,7 +80,94 @@ struct ValuePage {
     static constexpr auto fields() { return list(&ValuePage::rows, &ValuePage::total, &ValuePage::has_more); }
 };
 
+/// The changes of the stock's value, each with its sign.
+struct StockMovements {
+    using Kind = std::int64_t StockMovements::*;
+
+    std::int64_t bought = 0, sold = 0, sent_back = 0, counted = 0, revalued = 0;
+    static constexpr auto fields() {
+        using M = StockMovements;
+        return list(field("bought", &M::bought), field("sold", &M::sold), field("sent_back", &M::sent_back),
+                    field("counted", &M::counted), field("revalued", &M::revalued));
+    }
+    bool operator==(const StockMovements&) const = default;
+
+    static constexpr std::array<Kind, 5> kinds() {
+        using M = StockMovements;
+        return {&M::bought, &M::sold, &M::sent_back, &M::counted, &M::revalued};
+    }
+    void add(Kind kind, std::int64_t value) {
+        this->*kind = std::clamp(this->*kind + value, -value_max, value_max);
+    }
+    void add(const StockMovements& more) {
+        for (const Kind kind : kinds())
+            add(kind, more.*kind);
+    }
+    std::int64_t sum() const { return bought + sold + sent_back + counted + revalued; }
+};
+
+/// Asks for the stock movements of a period, which includes `from` and excludes `until`. Linearizable.
+struct ReadMovements {
+    base::WallTime from{}, until{};
+    static constexpr auto fields() { return list(&ReadMovements::from, &ReadMovements::until); }
+};
+
+/// Asks for a page of returns, newest first.
+struct ReadReturns {
+    shop::EntryNumber after{}; ///< 0: from the newest one on
+    std::uint64_t limit = base::limits::page_books_default;
+    static constexpr auto fields() { return list(&ReadReturns::after, &ReadReturns::limit); }
+    bool decodable() const { return limit >= 1 && limit <= base::limits::page_books_max; }
+};
+
+/// The answer has the lines whose delivery is not one of their book.
+struct SentBackLines {
+    std::vector<shop::SentBackLine> lines;
+    static constexpr auto fields() { return list(&SentBackLines::lines); }
+};
+
 // ---- Documents ----
+
+/// GET /v1/reports/stock-movements. The frontend sets the days and the currency.
+struct MovementReport : StockMovements {
+    std::string from = {}, to = {}, currency = {};
+    std::int64_t decimals = 0, opening = 0, closing = 0;
+    static constexpr auto fields() {
+        using R = MovementReport;
+        return list(field("from", &R::from), field("to", &R::to), field("currency", &R::currency),
+                    field("decimals", &R::decimals), field("opening", &R::opening)) +
+               StockMovements::fields() + list(field("closing", &R::closing));
+    }
+};
+
+struct BookDelivery {
+    shop::EntryNumber delivery{};
+    base::WallTime at{};
+    std::int64_t copies = 0;
+    std::optional<std::int64_t> price = {}, total = {}; ///< of one copy, and of all
+    std::string reason = {}, day = {};
+    static constexpr auto fields() {
+        using D = BookDelivery;
+        return list(field("delivery", &D::delivery), &D::at, field("day", &D::day),
+                    field("copies", &D::copies), field("price", &D::price, may_be_absent),
+                    field("total", &D::total, may_be_absent), field("reason", &D::reason, may_be_absent));
+    }
+};
+
+/// GET /v1/books/{id}/deliveries, newest first. The frontend sets the days and the currency.
+struct BookDeliveries {
+    static constexpr std::size_t count_max = 20;
+
+    shop::ItemId item{}; ///< 0: there is no such book
+    std::string currency = {};
+    std::int64_t decimals = 0;
+    std::vector<BookDelivery> deliveries = {};
+    static constexpr auto fields() {
+        using D = BookDeliveries;
+        return list(field("item", &D::item), field("currency", &D::currency), field("decimals", &D::decimals),
+                    field("deliveries", &D::deliveries));
+    }
+};
 
 struct StockRow {
     shop::ItemId item{};
@@ -168,17 +255,21 @@ struct SupplierReturnLine {
     shop::ItemId item{};
     std::int64_t quantity = 0;
     std::string title = {}, isbn = {};
-    // These describe the book's last delivery. The frontend derives `last_delivery` from `delivered_at`.
+    // These describe the delivery that is credited. The frontend derives `last_delivery` from `delivered_at`.
     base::WallTime delivered_at{};
     std::string last_delivery = {}, reason = {};
     std::optional<std::int64_t> purchase_price = {};
+    shop::EntryNumber delivery{};
+    std::optional<std::int64_t> credit = {}; ///< only if the delivery has a line total
     static constexpr auto fields() {
         using L = SupplierReturnLine;
         return list(field("item", &L::item), field("title", &L::title),
                     field("isbn", &L::isbn, may_be_absent), field("quantity", &L::quantity), &L::delivered_at,
                     field("last_delivery", &L::last_delivery, may_be_absent),
                     field("reason", &L::reason, may_be_absent),
-                    field("purchase_price", &L::purchase_price, may_be_absent));
+                    field("purchase_price", &L::purchase_price, may_be_absent),
+                    field("delivery", &L::delivery, record::optional_since(15)),
+                    field("credit", &L::credit, record::optional_since(15)));
     }
 };
 
@@ -201,6 +292,36 @@ struct SupplierReturn {
     }
 };
 
+/// A return without its lines.
+struct ListedReturn {
+    shop::EntryNumber number{};
+    base::WallTime at{};
+    std::string supplier = {}, reason = {}, by = {};
+    std::int64_t credit = 0, copies_without_price = 0, copies = 0;
+    std::string day = {};
+    static constexpr auto fields() {
+        using R = ListedReturn;
+        return list(field("number", &R::number), &R::at, field("day", &R::day),
+                    field("supplier", &R::supplier, may_be_absent),
+                    field("reason", &R::reason, may_be_absent), field("by", &R::by, may_be_absent),
+                    field("copies", &R::copies), field("credit", &R::credit),
+                    field("copies_without_price", &R::copies_without_price));
+    }
+};
+
+/// GET /v1/supplier-returns. The frontend sets the days and the currency.
+struct ReturnPage {
+    std::string currency = {};
+    std::int64_t decimals = 0;
+    std::vector<ListedReturn> returns = {};
+    std::optional<shop::EntryNumber> next = {};
+    static constexpr auto fields() {
+        using P = ReturnPage;
+        return list(field("currency", &P::currency), field("decimals", &P::decimals),
+                    field("supplier_returns", &P::returns), field("next", &P::next));
+    }
+};
+
 /// GET /v1/suppliers.
 struct Suppliers {
     static constexpr std::size_t count_max = 1'000;
@@ -215,6 +336,12 @@ inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a
 inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
     0x206b, Callee::orders};
 inline constexpr Method<NoRequest, std::optional<Suppliers>> read_suppliers{0x206c, Callee::orders};
+// These need level 15.
+inline constexpr Method<ReadMovements, std::optional<MovementReport>> read_movements{0x2073, Callee::orders};
+inline constexpr Method<shop::ItemId, std::optional<BookDeliveries>> read_deliveries{0x2074, Callee::orders};
+inline constexpr Method<ReadReturns, std::optional<ReturnPage>> read_returns{0x2075, Callee::orders};
+inline constexpr Method<SentBackLines, std::optional<SentBackLines>> find_unknown_deliveries{0x2076,
+                                                                                             Callee::orders};
 } // namespace method
 
 } // namespace bookstore::roles

@@ -194,6 +194,7 @@ public:
     std::int64_t sold(ItemId item) const; ///< copies sold ever; 0 for an unknown item
     /// The outcome that `import` would have, without new ids.
     CatalogOutcome preview(const ImportBooks& import) const;
+    CatalogOutcome preview(const ImportGiftCards& import) const;
     std::vector<ImportRecord> imports() const; ///< the newest first
 
     /// At most `limit` listed books with ids above `after`, by id; of all topics or of one.

@@ -123,10 +123,12 @@ struct AddBook {
 struct BookEdit : Book {
     std::optional<std::int64_t> delta = {}; ///< added to the stock
     bool revalue = false;                   ///< the copies in the shop get `purchase_price` as their value
+    std::optional<std::int64_t> purchase_total = {}; ///< of the copies in `delta`
     static constexpr auto fields() {
-        // The index of a field is stored, so later fields of Book must follow `revalue`.
+        // The index of a field is stored, so later fields of Book must follow the last one here.
         return list(field("delta", &BookEdit::delta, delta_rules)) + Book::fields() +
-               list(field("revalue", &BookEdit::revalue, optional_since(14)));
+               list(field("revalue", &BookEdit::revalue, optional_since(14)),
+                    field("purchase_total", &BookEdit::purchase_total, purchase_total_rules));
     }
     bool operator==(const BookEdit&) const = default;
 };
@@ -158,6 +160,7 @@ struct StockChange {
     std::optional<std::uint64_t> version = {};       ///< of the book when it was counted
     std::optional<std::int64_t> purchase_price = {}; ///< of one delivered copy
     std::string purchase_discount = {};
+    std::optional<std::int64_t> purchase_total = {}; ///< of all delivered copies
     static constexpr auto fields() {
         using C = StockChange;
         return list(field("item", &C::item, {.min = 1, .optional = true}),
@@ -168,7 +171,8 @@ struct StockChange {
                     field("sku", &C::sku, sku_rules),
                     field("version", &C::version, {.min = 1, .since = 13, .optional = true}),
                     field("purchase_price", &C::purchase_price, purchase_rules),
-                    field("purchase_discount", &C::purchase_discount, purchase_discount_rules));
+                    field("purchase_discount", &C::purchase_discount, purchase_discount_rules),
+                    field("purchase_total", &C::purchase_total, purchase_total_rules));
     }
     bool operator==(const StockChange&) const = default;
     void tidy();
@@ -231,7 +235,7 @@ struct ReturnToSupplier {
     static constexpr std::uint64_t feature_level = 14;
 
     std::string supplier;
-    std::vector<Line> lines;
+    std::vector<SentBackLine> lines;
     std::string reason = {};
     bool clear_minimum = false; ///< sets Book::minimum to 0, so that no reorder is suggested
     ChangeTerms terms = {};
@@ -253,6 +257,8 @@ struct ImportedBook : Book {
     bool keeps_cost = false;            ///< a known book keeps its cost
     std::uint64_t exported = 0;         ///< the book's version when the shop exported the row
     std::string purchase_discount = {}; ///< gives the purchase price of a row that has none
+    /// Values the copies in `stock`. It gives the purchase price, too, unless the row has one.
+    std::optional<std::int64_t> purchase_total = {};
     static constexpr auto fields() {
         // The index of a field is stored, so later fields of Book must follow the last one here.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
@@ -263,7 +269,8 @@ struct ImportedBook : Book {
                record::slice<16, 2>(Book::fields()) +
                list(field("exported", &ImportedBook::exported, optional_since(11))) +
                record::slice<18>(Book::fields()) +
-               list(field("purchase_discount", &ImportedBook::purchase_discount, purchase_discount_rules));
+               list(field("purchase_discount", &ImportedBook::purchase_discount, purchase_discount_rules),
+                    field("purchase_total", &ImportedBook::purchase_total, purchase_total_rules));
     }
     bool operator==(const ImportedBook&) const = default;
     record::Problem problem() const;
@@ -645,7 +652,8 @@ using CatalogCommand =
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
                  SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, SwitchRules,
-                 ServeQueues, SellAtCounter, OrderFromSupplier, ReturnToSupplier, ChangeTill, ChangeGiftCard>;
+                 ServeQueues, SellAtCounter, OrderFromSupplier, ReturnToSupplier, ChangeTill, ChangeGiftCard,
+                 ImportGiftCards>;
 
 // ---- Commands of the order group ----
 

@@ -137,4 +137,30 @@ struct ChangeGiftCard {
     record::Problem problem() const;
 };
 
+/// A card of a former system.
+struct ImportedCard {
+    CardCode code = {};
+    std::int64_t balance = 0;
+    static constexpr auto fields() {
+        return list(&ImportedCard::code, field("balance", &ImportedCard::balance, amount_rules));
+    }
+    bool operator==(const ImportedCard&) const = default;
+};
+
+/// Adds the cards that the shop does not have, so a repetition adds no money. Outcome: CardsImported.
+struct ImportGiftCards {
+    static constexpr std::uint64_t feature_level = 15;
+
+    std::vector<ImportedCard> cards;
+    bool update = false; ///< imported cards that were not used here take the given balance
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using I = ImportGiftCards;
+        return list(field("gift_cards", &I::cards, {.min = 1, .max = CardChange::movements_max}), &I::update,
+                    &I::terms);
+    }
+    bool operator==(const ImportGiftCards&) const = default;
+    record::Problem problem() const;
+};
+
 } // namespace bookstore::shop

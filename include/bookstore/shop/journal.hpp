@@ -261,17 +261,46 @@ struct SupplyChange {
     bool operator==(const SupplyChange&) const = default;
 };
 
-/// Copies that came at one price, which becomes the book's Book::purchase_price.
+/// The exact sum that a number of copies have cost. Free copies have one, too.
+struct LineTotal {
+    std::int64_t copies = 1, total = 0;
+    static constexpr auto fields() {
+        return list(field("copies", &LineTotal::copies, {.min = 1}),
+                    field("total", &LineTotal::total, amount_rules));
+    }
+    bool operator==(const LineTotal&) const = default;
+
+    /// The price of one copy, rounded. It is 0 only for free copies.
+    std::int64_t price() const {
+        return std::max<std::int64_t>((2 * total + copies) / (2 * copies), total > 0);
+    }
+};
+
+/// Copies that came at one price, which becomes the book's Book::purchase_price unless they are free.
 struct PurchasedCopies {
     ItemId item{};
     std::int64_t quantity = 0; ///< in the correction of a delivery: the difference
     std::int64_t price = 0;
+    std::optional<LineTotal> line = {}; ///< values the copies, instead of `price`
     static constexpr auto fields() {
         using P = PurchasedCopies;
         return list(field("item", &P::item, item_rules), field("quantity", &P::quantity),
-                    field("price", &P::price, amount_rules));
+                    field("price", &P::price, amount_rules), field("line", &P::line, optional_since(15)));
     }
     bool operator==(const PurchasedCopies&) const = default;
+
+    bool is_free() const { return line && line->total == 0; }
+};
+
+/// Copies that go back to a supplier.
+struct SentBackLine : Line {
+    EntryNumber delivery{}; ///< the entry with which they came; 0: the ledger chooses one
+    static constexpr auto fields() {
+        return Line::fields() +
+               list(field("delivery", &SentBackLine::delivery,
+                          {.min = 1, .max = entry_number_max, .since = 15, .optional = true}));
+    }
+    bool operator==(const SentBackLine&) const = default;
 };
 
 /// The terms on which copies come from a supplier, or go back. EntryDetails::stock has the copies.
@@ -280,12 +309,15 @@ struct Purchasing {
     bool revalues = false;       ///< all copies of the book get its purchase price as their value
     std::string supplier = {};   ///< of supplier.returned
     bool clears_minimum = false; ///< of supplier.returned: sets Book::minimum of its books to 0
+    /// Of supplier.returned from level 15 on. An earlier return is credited at each book's last delivery.
+    std::vector<SentBackLine> sent_back = {};
     static constexpr auto fields() {
         using P = Purchasing;
         constexpr record::Rules optional{.optional = true};
         return list(field("lines", &P::lines, optional), field("revalues", &P::revalues, optional),
                     field("supplier", &P::supplier, optional),
-                    field("clears_minimum", &P::clears_minimum, optional));
+                    field("clears_minimum", &P::clears_minimum, optional),
+                    field("sent_back", &P::sent_back, optional_since(15)));
     }
     bool operator==(const Purchasing&) const = default;
 };

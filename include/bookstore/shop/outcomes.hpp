@@ -275,6 +275,8 @@ inline constexpr std::string_view sold_copies = "sold_copies";     ///< a count 
 inline constexpr std::string_view unlisted = "unlisted";           ///< the book stays off sale
 inline constexpr std::string_view counted = "counted"; ///< a later count stands against a correction
 inline constexpr std::string_view gone = "gone";       ///< a correction cannot take copies that have left
+/// It is above the selling price, so the batch needs the confirmation of Question::purchase_price.
+inline constexpr std::string_view purchase_price = "purchase_price";
 } // namespace surprise
 
 struct ImportResult {
@@ -540,6 +542,33 @@ struct MoneyBooked {
     bool operator==(const MoneyBooked&) const = default;
 };
 
+/// The results of a card, besides import_result::added, same, differs and updated.
+namespace card_result {
+inline constexpr std::string_view used = "used";   ///< it differs, but was used, held or sold here
+inline constexpr std::string_view empty = "empty"; ///< an unknown card without a balance is left out
+inline constexpr std::string_view unfit = "unfit"; ///< its code is that of a book or of goods
+} // namespace card_result
+
+struct CardResult {
+    std::string result;       ///< an import_result or a card_result
+    CardNumber card{};        ///< 0: it is left out, or new in a preview
+    std::int64_t balance = 0; ///< before the import
+    static constexpr auto fields() {
+        return list(field("result", &CardResult::result),
+                    field("card", &CardResult::card, {.optional = true}),
+                    field("former_balance", &CardResult::balance));
+    }
+    bool operator==(const CardResult&) const = default;
+};
+/// One result for each card of ImportGiftCards, in their order.
+struct CardsImported {
+    static constexpr std::uint64_t feature_level = 15;
+
+    std::vector<CardResult> results;
+    static constexpr auto fields() { return list(field("results", &CardsImported::results)); }
+    bool operator==(const CardsImported&) const = default;
+};
+
 /// Nothing changed: the gift card lacks the money, or would pay another amount than OfferedCard::expected.
 struct CardBalance : GiftCard {
     static constexpr std::uint64_t feature_level = 14;
@@ -577,7 +606,7 @@ using CatalogOutcome =
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
                  PageChanged, PageRefused, CountOutdated, NeedsConfirmation, ReturnedToSupplier, MoneyBooked,
-                 CardBalance, CodeRefused>;
+                 CardBalance, CodeRefused, CardsImported>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -20,7 +20,8 @@ enum class Question : std::uint8_t {
     repeated_delivery,
     large_amount,
     incomplete_invoice,
-    restored_card
+    restored_card,
+    purchase_price
 };
 
 /// A set of questions.

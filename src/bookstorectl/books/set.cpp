@@ -89,6 +89,7 @@ awaitable<int> patch_book(Context& context, std::string patch, int decimals, boo
     const ItemId item = co_await find_item(context.shop, context.options.arguments.front());
     auto request = request_to(http::Verb::patch, "/v1/books/" + decimal(item), std::move(patch));
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
+    add_confirmation(context, request);
     try {
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         print_book(context, response, decimals);
@@ -143,6 +144,7 @@ awaitable<int> unlist_book(Context& context) {
 constexpr CommandOption set_options[] = {
     {"revalue", "",
      "The copies in the shop get the purchase_price as their\nvalue, as they do with a first one."},
+    confirm_option,
 };
 
 } // namespace

@@ -77,7 +77,8 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
                         std::to_string(delta));
     const shop::Purchasing purchase = entry.purchase.value_or(shop::Purchasing());
     for (const shop::PurchasedCopies& line : purchase.lines)
-        parts.push_back("item " + decimal(line.item) + " bought at " + amount(line.price, decimals));
+        parts.push_back("item " + decimal(line.item) + " bought at " + amount(line.price, decimals) +
+                        (line.line ? ", " + amount(line.line->total, decimals) + " in all" : ""));
     if (purchase.revalues) parts.emplace_back("revalued");
     if (const std::string name = supply.supplier + purchase.supplier; !name.empty())
         parts.push_back("supplier \"" + name + "\"");

@@ -105,9 +105,11 @@ awaitable<int> return_books(Context& context) {
                                     {},
                                     options.setting("reason").value_or(""),
                                     options.has("clear-minimum")};
+        const shop::EntryNumber delivery{
+            static_cast<std::uint64_t>(options.number("delivery", 0, 1, shop::entry_number_max))};
         for (const std::string& argument : options.arguments) {
             const Line line = co_await find_line(context.shop, argument);
-            back.lines.push_back(line);
+            back.lines.push_back({line, delivery});
         }
         auto request = request_to(http::Verb::post, path, record::to_json(back));
         const http::Response response = co_await send_with_key(context, std::move(request));
@@ -146,6 +148,7 @@ constexpr CommandOption margins_options[] = {
 constexpr CommandOption supplier_return_options[] = {
     {"supplier", "NAME", "Who gets the books."},
     {"reason", "TEXT", "For the slip, e.g. the supplier's authorisation."},
+    {"delivery", "ENTRY", "The delivery that the copies came with, by its number\nin `journal --item`."},
     {"clear-minimum", "", "`reorder` does not suggest these books again."},
     {"key", "K", "The same key again is the same return."},
     {"slip", "NUMBER", "Only prints the slip of this return."},
@@ -207,7 +210,8 @@ const Command supplier_return_command{
     .summary = "Sends books back to a supplier, and prints the slip.",
     .details =
         "ITEM is the book's number, ISBN or SKU. All copies leave the stock, or none; reserved copies and\n"
-        "those of open orders stay. The slip names each book's last delivery and its price.\n"
+        "those of open orders stay. The slip names each book's delivery and its price: by default the\n"
+        "newest one that brought that many copies at a price, or else the largest.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = supplier_return_options,
     .arguments_max = shop::ChangeStock::changes_max,

@@ -24,7 +24,7 @@ struct ChangeContext {
 
 using BookChange =
     std::variant<shop::Update, shop::AddBook, shop::EditBook, shop::ChangeStock, shop::ImportBooks,
-                 shop::UndoImport, shop::OrderFromSupplier, shop::ReturnToSupplier>;
+                 shop::UndoImport, shop::OrderFromSupplier, shop::ReturnToSupplier, shop::ImportGiftCards>;
 
 /// Gives `command` the terms of the request, and proposes it. Without a key, a change is repeated only when
 /// it certainly had no effect. `dry_run`: only previews an import.

@@ -369,7 +369,7 @@ void Printer::add_supplier_return(const Shop& settings, const roles::SupplierRet
         Values& shown = values["lines"].as_array()[i].as_object();
         shown["reason"] = line.reason; // set even if empty, or the template would show the return's reason
         shown["has_price"] = line.purchase_price.has_value();
-        shown["amount"] = line.quantity * line.purchase_price.value_or(0);
+        shown["amount"] = line.credit.value_or(line.quantity * line.purchase_price.value_or(0));
         copies += line.quantity;
     }
     values["count"] = copies;

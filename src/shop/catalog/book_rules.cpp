@@ -46,8 +46,16 @@ void publish_addition(Catalog& catalog, Book book, Entry entry) {
 
 namespace {
 
+/// The copies that a patch adds at a price.
+std::optional<PurchasedCopies> purchase_in(const Catalog& catalog, ItemId item, const BookEdit& given) {
+    if (given.revalue || given.delta <= 0 || (!given.purchase_price && !given.purchase_total))
+        return std::nullopt;
+    return purchase_of(catalog, {item, given.delta.value_or(0)}, given.purchase_price.value_or(0),
+                       given.purchase_total);
+}
+
 /// `valid`: the amounts of `patch` are within their limits, so that their sum cannot overflow.
-CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<BookEdit>& patch, bool valid,
+CatalogOutcome edit_book(Catalog& catalog, ItemId item, record::Patch<BookEdit> patch, bool valid,
                          const ChangeTerms& terms, Entry entry) {
     const StoredBook* book = catalog.inventory.find(item);
     if (book == nullptr) return UnknownItem{item};
@@ -55,6 +63,12 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
         return ConditionFailed{book->change_number};
     if (patch.members.empty()) return updated(*book);
     if (!valid) return UpdateRefused{book->book()};
+    const auto bought = purchase_in(catalog, item, patch.values);
+    if (bought && bought->line) {
+        std::erase(patch.members, "purchase_price");
+        patch.values.purchase_price = bought->price;
+        if (!bought->is_free()) patch.members.emplace_back("purchase_price");
+    }
     Edited edit = edited(*book, patch);
     if (patch.has("stock")) edit.book.stock = stock_set_to(catalog, *book, edit.book.stock, false);
     edit.book.stock += patch.values.delta.value_or(0);
@@ -65,11 +79,15 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
         return Refused{Refused::Reason::has_stock};
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
+    const bool uses_price = bought || patch.values.revalue || edit.changes("purchase_price");
+    if (uses_price && is_implausible(catalog, patch.values.purchase_price.value_or(0), wanted.cost))
+        if (auto asked = question_of_price(terms)) return std::move(*asked);
+
     if (patch.has("stock") && catalog.rules_level() >= 11) entry.count = Count{{item}};
     if (patch.values.revalue)
         entry.purchase = Purchasing{.revalues = true};
-    else if (const auto price = patch.values.purchase_price; price && patch.values.delta > 0)
-        entry.purchase = Purchasing{{{item, patch.values.delta.value_or(0), *price}}};
+    else if (bought)
+        entry.purchase = Purchasing{{*bought}};
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));
     return updated(*book);
 }
@@ -97,21 +115,21 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
     return UnknownIsbn{change.isbn, !editions.empty()};
 }
 
-/// Enters the copies of `change` into Entry::purchase if they have a price.
-void note_price(const Catalog& catalog, Entry& entry, const StoredBook& book, const StockChange& change,
-                bool is_delivery) {
-    const std::int64_t copies = change.delta.value_or(0);
-    std::optional<std::int64_t> price = change.purchase_price;
+/// The copies of `change`, if they have a price. `entry` has those of the earlier changes.
+std::optional<PurchasedCopies> purchase_in(const Catalog& catalog, const Entry& entry, const StoredBook& book,
+                                           const StockChange& change, bool is_delivery) {
+    const StockDelta copies{book.id, change.delta.value_or(0)};
     if (!change.purchase_discount.empty())
-        price = price_after_discount(catalog, book.book(), change.purchase_discount);
-    if (!price && is_delivery && copies > 0) {
-        price = book.book().purchase_price;
-        for (const PurchasedCopies& earlier : entry.purchased())
-            if (earlier.item == book.id) price = earlier.price;
-    }
-    if (price)
-        (entry.purchase ? *entry.purchase : entry.purchase.emplace())
-            .lines.push_back({book.id, copies, *price});
+        return purchase_of(catalog, copies,
+                           price_after_discount(catalog, book.book(), change.purchase_discount));
+    if (change.purchase_price || change.purchase_total)
+        return purchase_of(catalog, copies, change.purchase_price.value_or(0), change.purchase_total);
+    if (!is_delivery || copies.delta <= 0) return std::nullopt;
+
+    std::optional<std::int64_t> last = book.book().purchase_price;
+    for (const PurchasedCopies& earlier : entry.purchased())
+        if (earlier.item == book.id && !earlier.is_free()) last = earlier.price;
+    return last.transform([&](std::int64_t price) { return PurchasedCopies{book.id, copies.delta, price}; });
 }
 
 } // namespace
@@ -140,6 +158,13 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
     if (record::check(book)) return InvalidCommand{};
     if (catalog.inventory.find(book.id) != nullptr) return IdTaken{};
     if (const auto taken = isbn_conflict(catalog, book)) return *taken;
+    if (is_implausible(catalog, book.purchase_price.value_or(0), book.cost))
+        if (auto asked = question_of_price(add.terms)) return std::move(*asked);
+
+    if (book.purchase_price == 0 && catalog.rules_level() >= 15) {
+        book.purchase_price.reset();
+        if (book.stock > 0) entry.purchase = Purchasing{{purchase_of(catalog, {book.id, book.stock}, 0)}};
+    }
     publish_addition(catalog, book, std::move(entry));
     return updated(*catalog.inventory.find(book.id));
 }
@@ -150,6 +175,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
     Inventory::Books books; // each once, in the order of the changes
     std::map<ItemId, std::int64_t> stocks;
     CountOutdated outdated;
+    bool doubts_price = false;
     for (const StockChange& one : command.changes) {
         auto found = book_of(catalog, one);
         if (auto* refusal = std::get_if<CatalogOutcome>(&found)) return std::move(*refusal);
@@ -160,7 +186,11 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
             outdated.items.push_back(book->id);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
-        note_price(catalog, entry, *book, one, command.delivery);
+        if (const auto bought = purchase_in(catalog, entry, *book, one, command.delivery)) {
+            (entry.purchase ? *entry.purchase : entry.purchase.emplace()).lines.push_back(*bought);
+            doubts_price |= (one.purchase_price || one.purchase_total) &&
+                            is_implausible(catalog, bought->price, book->cost);
+        }
         if (one.counted && catalog.rules_level() >= 11)
             (entry.count ? *entry.count : entry.count.emplace()).items.push_back(book->id);
         stock->second =
@@ -178,6 +208,9 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
             note_delivery(catalog, entry, {book->id, stock - book->stock});
     }
     if (!shortages.items.empty()) return shortages;
+    if (doubts_price)
+        if (auto asked = question_of_price(command.terms)) return std::move(*asked);
+
     entry.type = entry_type::stock_changed;
     entry.reason = command.reason;
     entry.of_several = true;

@@ -138,12 +138,16 @@ struct StoredCard : GiftCard {
 
     /// The card had this code before any replacement. It stays known, so a repeated import skips it.
     std::string first_hash = {};
-    std::vector<std::string> replaced = {}; ///< the hashes between the first and the present one
-    EntryNumber trusted{};                  ///< the ShopRow::cards_held that does not apply to this card
+    std::vector<std::string> replaced = {};    ///< the hashes between the first and the present one
+    EntryNumber trusted{};                     ///< the ShopRow::cards_held that does not apply to this card
+    std::optional<std::int64_t> imported = {}; ///< the balance that the last import has given it
+    bool used = false;                         ///< it was imported, and has had another movement since
     static constexpr auto fields() {
         return GiftCard::fields() + list(field("first_hash", &StoredCard::first_hash),
                                          field("replaced", &StoredCard::replaced, {.since = 15}),
-                                         field("trusted", &StoredCard::trusted, {.since = 15}));
+                                         field("trusted", &StoredCard::trusted, {.since = 15}),
+                                         field("imported", &StoredCard::imported, {.since = 15}),
+                                         field("used", &StoredCard::used, {.since = 15}));
     }
 
     std::vector<std::string> hashes() const {
@@ -348,6 +352,8 @@ std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::
 CardMovement movement_of(const Catalog& catalog, CardNumber card, std::int64_t amount);
 CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credits);
 CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry entry);
+CatalogOutcome preview(const Catalog& catalog, const ImportGiftCards& import);
+CatalogOutcome change(Catalog& catalog, const ImportGiftCards& import, Entry entry);
 /// Debits the card of a checkout for the order that `placed` has made. `is_debited`: its reservation has done
 /// that, so the money only becomes a payment.
 void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited);
@@ -366,6 +372,13 @@ CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry e
 
 /// The list price of `book` without tax, less a valid `percent`, rounded half up.
 std::int64_t price_after_discount(const Catalog& catalog, const Book& book, const std::string& percent);
+/// Whether a purchase price raises Question::purchase_price.
+bool is_implausible(const Catalog& catalog, std::int64_t price, std::int64_t selling_price);
+/// That question, unless the request has confirmed it.
+std::optional<NeedsConfirmation> question_of_price(const ChangeTerms& terms);
+/// Copies with a `total`, or else with `price`. From level 15 on, a price of 0 makes them free copies.
+PurchasedCopies purchase_of(const Catalog& catalog, StockDelta copies, std::int64_t price,
+                            std::optional<std::int64_t> total = {});
 /// Gives the books of an entry with Entry::purchase their new purchase price or minimum.
 void enact_purchase(Catalog& catalog, const Entry& entry);
 

@@ -102,6 +102,10 @@ CatalogOutcome CatalogState::preview(const ImportBooks& import) const {
     return shop::preview(*impl_, import);
 }
 
+CatalogOutcome CatalogState::preview(const ImportGiftCards& import) const {
+    return shop::preview(*impl_, import);
+}
+
 std::vector<ImportRecord> CatalogState::imports() const {
     auto rows = impl_->imports.rows() | std::views::reverse;
     return {rows.begin(), rows.end()};

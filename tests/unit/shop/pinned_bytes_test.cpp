@@ -41,7 +41,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(SellAtCounter{{{ItemId{300}, 2, 900, Discount{"10"}}}, Discount{"", 5}, {{"cash", 7}}, 8, 9},
         "2401ac020401880e01023130000100010a010463617368010e0110011200000000000000");
     pin(OrderFromSupplier{"s", {{ItemId{300}, 2}}}, "25017301ac020400");
-    pin(ReturnToSupplier{"s", {{ItemId{300}, 2}}, "r", true}, "26017301ac020401720100");
+    pin(ReturnToSupplier{"s", {{{ItemId{300}, 2}}}, "r", true}, "26017301ac020401720100");
     check_pinned(CatalogOutcome{ReturnedToSupplier{EntryNumber{300}}}, decode_catalog_outcome, "24ac02");
     check_pinned(CatalogOutcome{CountOutdated{{ItemId{300}}}}, decode_catalog_outcome, "2201ac02");
     check_pinned(CatalogOutcome{NeedsConfirmation{{"q"}, "d"}}, decode_catalog_outcome, "230101710164");

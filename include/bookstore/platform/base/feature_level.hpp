@@ -33,8 +33,9 @@ namespace bookstore::base {
 ///  14 (release 0.6.0): the shop's questions, embargoes of orders, adjustments with a refund, purchase
 ///      prices, returns to suppliers, tills, gift cards, discount codes, and the terms of schools
 ///  15 (release 0.7.0): held cards, the intent beside a card's code, remembered refusals of checkouts,
-///      embargoes of plain purchases, further questions, the postings of a till's first closing, and
-///      elections as soon as the leader is suspected
+///      embargoes of plain purchases, further questions, the postings of a till's first closing,
+///      elections as soon as the leader is suspected, line totals, free copies, returns that name their
+///      delivery, and batches of gift cards
 /// Levels from 11 on also change rules for older commands. Those rules begin with shop::SwitchRules.
 inline constexpr std::uint64_t feature_level = 15;
 

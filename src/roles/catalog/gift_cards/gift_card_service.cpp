@@ -24,10 +24,21 @@ Call<CardPage> find_cards(CatalogReplica& replica, FindCards wanted, base::TimeP
     co_return page;
 }
 
+Call<BookCodes> find_book_codes(CatalogReplica& replica, BookCodes wanted, base::TimePoint deadline) {
+    CO_CHECK(co_await confirm_leadership(replica, deadline));
+    const shop::CatalogState& state = replica.state();
+    std::erase_if(wanted.codes, [&](const std::string& code) {
+        return state.with_sku(code) == nullptr &&
+               (shop::parse_isbn(code) != code || state.with_isbn(code).empty());
+    });
+    co_return wanted;
+}
+
 } // namespace
 
 void serve_gift_cards(rpc::Transport& transport, CatalogReplica& replica) {
     serve(transport, method::find_cards, std::bind_front(&find_cards, std::ref(replica)));
+    serve(transport, method::find_book_codes, std::bind_front(&find_book_codes, std::ref(replica)));
 }
 
 Call<shop::CardNumber> first_gift_card(rpc::Transport& transport, net::Endpoint leader,

@@ -21,9 +21,11 @@ awaitable<base::result<std::string>> preview_batch(CatalogReplica& replica, std:
     if (!replica.leading()) co_return Errc::not_leader;
     const auto decoded = shop::decode_catalog_command(command);
     const auto* import = decoded ? std::get_if<shop::ImportBooks>(&*decoded) : nullptr;
-    if (import == nullptr) co_return Errc::invalid_argument;
+    const auto* cards = decoded ? std::get_if<shop::ImportGiftCards>(&*decoded) : nullptr;
+    if (import == nullptr && cards == nullptr) co_return Errc::invalid_argument;
     CO_CHECK(co_await replica.read_barrier(deadline));
-    co_return shop::encode(replica.state().preview(*import));
+    co_return shop::encode(import != nullptr ? replica.state().preview(*import)
+                                             : replica.state().preview(*cards));
 }
 
 awaitable<base::result<FoundImports>> find_imports(CatalogReplica& replica, FindImports wanted,

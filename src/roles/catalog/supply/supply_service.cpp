@@ -13,10 +13,11 @@ ReorderPage reorder_page(const FindSupplies& wanted, const shop::CatalogState& s
     const auto books = state.all(wanted.after, wanted.all ? wanted.limit + 1 : FindSupplies::examined_max);
     for (const shop::StoredBook* stored : books) {
         const std::int64_t stock = stored->on_sale();
-        const std::int64_t suggested =
-            std::max<std::int64_t>(stored->waiting + stored->minimum - stock - stored->on_order, 0);
-        const bool is_sold_out =
-            stock == 0 && !stored->untracked && std::ranges::binary_search(wanted.sold, stored->id);
+        const bool is_for_sale = !stored->unlisted || stored->at_counter;
+        const std::int64_t suggested = std::max<std::int64_t>(
+            stored->waiting + (is_for_sale ? stored->minimum : 0) - stock - stored->on_order, 0);
+        const bool is_sold_out = stock == 0 && is_for_sale && !stored->untracked &&
+                                 std::ranges::binary_search(wanted.sold, stored->id);
         if (!wanted.all && suggested == 0 && stored->on_order == 0 && !is_sold_out) continue;
         if (page.books.size() == wanted.limit) {
             page.next = page.books.back().item;

@@ -29,20 +29,21 @@ Handling look_up_sku(const RouteContext& context, http::Request& request, Scanne
     co_return co_await context.reads.answer(read, std::move(query));
 }
 
-Handling add_book(const RouteContext& context, http::Request& request, shop::Book book) {
-    return propose_change(context.changes, request, shop::AddBook{std::move(book)});
+Handling add_book(const RouteContext& context, http::Request& request, shop::Book book,
+                  Confirmation answers) {
+    return propose_change(context.changes, request, shop::AddBook{std::move(book)}, false, answers.confirmed);
 }
 
 Handling edit_book(const RouteContext& context, http::Request& request, BookQuery book,
-                   record::Patch<shop::BookEdit> patch) {
+                   record::Patch<shop::BookEdit> patch, Confirmation answers) {
     shop::EditBook edit{shop::ItemId{book.item}, std::move(patch)};
     if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
-    co_return co_await propose_change(context.changes, request, std::move(edit));
+    co_return co_await propose_change(context.changes, request, std::move(edit), false, answers.confirmed);
 }
 
 Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change,
-                      Answers<shop::StockChanged>) {
-    co_return co_await propose_change(context.changes, request, std::move(change));
+                      Confirmation answers, Answers<shop::StockChanged>) {
+    co_return co_await propose_change(context.changes, request, std::move(change), false, answers.confirmed);
 }
 
 struct ExportPosition {

@@ -1,5 +1,8 @@
 // Gift cards, apart from their part in sales and orders.
 
+#include <map>
+#include <ranges>
+
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/json/parse.hpp>
 
@@ -118,6 +121,38 @@ Handling replace_code(const RouteContext& context, http::Request& request, CardP
                        given.code);
 }
 
+/// The SKUs that a scan of `text` finds.
+std::vector<std::string> scanned_skus(const std::string& text) {
+    std::vector<std::string> skus{text};
+    // Scanners report a UPC with its 12 digits, or as an EAN with a leading zero.
+    if (text.size() == 12) skus.push_back("0" + text);
+    if (text.size() == 13 && text.starts_with('0')) skus.push_back(text.substr(1));
+    return skus;
+}
+
+Handling import_cards(const RouteContext& context, http::Request& request, json::CardBatch batch,
+                      DryRun options, Answers<shop::CardsImported>) {
+    shop::ImportGiftCards import{.cards = {}, .update = batch.update};
+    std::multimap<std::string, std::size_t> cards_by_scan;
+    for (const json::FormerCard& card : batch.gift_cards) {
+        for (std::string& sku : scanned_skus(card.code))
+            cards_by_scan.emplace(std::move(sku), import.cards.size());
+        if (auto isbn = shop::parse_isbn(card.code))
+            cards_by_scan.emplace(std::move(*isbn), import.cards.size());
+        import.cards.push_back({shop::CardCode::of(card.code), card.balance});
+        import.cards.back().code.finds_book = json::is_book_barcode(card.code);
+    }
+    if (const auto problem = import.problem()) co_return http::problem(400, *problem);
+
+    // The log must not have the codes, so the catalog compares them with its books beforehand.
+    const BookCodes scans{cards_by_scan | std::views::keys | std::ranges::to<std::vector>()};
+    CO_TRY(found, co_await context.link.ask(method::find_book_codes, scans, request.deadline));
+    for (const std::string& code : found.codes)
+        for (auto [card, end] = cards_by_scan.equal_range(code); card != end; ++card)
+            import.cards[card->second].code.finds_book = true;
+    co_return co_await propose_change(context.changes, request, std::move(import), options.dry_run);
+}
+
 Handling release_cards(const RouteContext& context, http::Request& request, OrEmpty<json::NoMembers>,
                        shop::ChangeTerms terms) {
     terms = keyed_terms(context.node, request, std::move(terms));
@@ -157,10 +192,8 @@ Checking<void> note_book(const RouteContext& context, std::string text, shop::Ca
     std::vector<Query> scans;
     const auto scan = [&]() -> Query& { return scans.emplace_back(Query::of(Query::Shape::books)); };
     if (const auto isbn = shop::parse_isbn(text)) scan().isbns = {*isbn};
-    scan().sku = text;
-    // Scanners report a UPC with its 12 digits, or as an EAN with a leading zero.
-    if (text.size() == 12) scan().sku = "0" + text;
-    if (text.size() == 13 && text.starts_with('0')) scan().sku = text.substr(1);
+    for (std::string& sku : scanned_skus(text))
+        scan().sku = std::move(sku);
     for (const Query& query : scans) {
         if (code.finds_book || query.sku.size() > shop::sku_rules.max) continue;
         CO_TRY(found, co_await context.reads.find(query, deadline));
@@ -176,6 +209,12 @@ void gift_card_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     route(post, "/v1/gift-card-lookups", {http::Access::open, level}, &answer_card_lookup);
     route(post, "/v1/gift-card-releases", {http::Access::owner, 15}, &release_cards);
+    route(post, "/v1/gift-card-batches",
+          {.access = http::Access::owner,
+           .level = shop::ImportGiftCards::feature_level,
+           .body = BodyType::json,
+           .body_bytes_max = json::CardBatch::json_bytes_max},
+          &import_cards);
     route(get, "/v1/gift-cards", staff, &list_cards);
     route(post, "/v1/gift-cards", owners, &issue_card);
     route(get, "/v1/gift-cards/{card}", {.access = staff.access, .level = level, .time = ledger_wait_max},

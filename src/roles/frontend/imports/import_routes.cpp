@@ -10,18 +10,13 @@
 namespace bookstore::roles::frontend {
 namespace {
 
-struct BatchOptions {
-    bool dry_run = false;
-    void read(http::Parameters& given) { given.flag("dry_run", dry_run); }
-};
-
 struct ImportPath {
     shop::EntryNumber id{};
     void read(http::Parameters& given) { id = shop::EntryNumber{given.id("id", "An import's id")}; }
 };
 
 Handling import_books(const RouteContext& context, http::Request& request, shop::ImportBooks batch,
-                      BatchOptions options, Confirmation answers, Answers<shop::Imported>) {
+                      DryRun options, Confirmation answers, Answers<shop::Imported>) {
     const auto names_class = [](const auto& row) { return !row.values.tax_class.empty(); };
     if (names_class(batch.defaults) || std::ranges::any_of(batch.books, names_class)) {
         CO_TRY(view, co_await context.settings.read(request.deadline));

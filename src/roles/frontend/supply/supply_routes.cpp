@@ -95,13 +95,14 @@ Handling show_supply(const RouteContext& context, http::Request& request, BookQu
 }
 
 Handling edit_supply(const RouteContext& context, http::Request& request, BookQuery path,
-                     record::Patch<json::SupplyEdit> patch, Answers<Supply> reply) {
+                     record::Patch<json::SupplyEdit> patch, Confirmation answers, Answers<Supply> reply) {
     if (patch.members.empty())
         co_return http::problem(400, "name at least one of supplier, minimum, on_order and purchase_price");
     shop::EditBook edit{shop::ItemId{path.item},
                         {static_cast<const shop::BookEdit&>(patch.values), patch.members}};
     if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
-    Reply changed = co_await propose_change(context.changes, request, std::move(edit));
+    Reply changed =
+        co_await propose_change(context.changes, request, std::move(edit), false, answers.confirmed);
     if (changed.status != 200) co_return changed;
     co_return co_await show_supply(context, request, std::move(path), reply);
 }

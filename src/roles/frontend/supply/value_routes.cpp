@@ -1,6 +1,7 @@
-// The reports of the stock's value and of margins, and returns to suppliers.
+// The reports of the stock's value, its movements and margins, and deliveries and returns to suppliers.
 
 #include <charconv>
+#include <format>
 
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/platform/base/time_zone.hpp>
@@ -17,7 +18,7 @@ namespace {
 /// Formats times as days in the shop's time zone. Caches them, because time zone look-ups are slow.
 class DayNames {
 public:
-    explicit DayNames(std::string time_zone) : time_zone_(std::move(time_zone)) {}
+    explicit DayNames(std::string time_zone = "") : time_zone_(std::move(time_zone)) {}
 
     /// Empty for the time 0.
     const std::string& of(base::WallTime time) {
@@ -30,6 +31,19 @@ private:
     std::string time_zone_;
     std::unordered_map<std::int64_t, std::string> by_quarter_;
 };
+
+/// Sets the currency of `document`, and returns the names of the shop's days.
+Checking<DayNames> localise(const RouteContext& context, auto& document, base::TimePoint deadline) {
+    CO_TRY(view, co_await context.settings.read(step_deadline(context, deadline)));
+    document.currency = context.config.currency;
+    document.decimals = base::decimals_of(document.currency);
+    co_return DayNames(view->settings.time_zone);
+}
+
+http::Response report_too_large() {
+    return http::problem(422, "The sums of this report are too large. Check the purchase prices.",
+                         "report-too-large");
+}
 
 // ---- Reports ----
 
@@ -154,8 +168,7 @@ Handling answer_values(const RouteContext& context, base::TimePoint deadline, Va
         const ReadValues& next = wanted;
         CO_TRY(page, co_await ask_ledger(context, method::read_values, next, deadline));
         if (std::max(std::abs(page.total.value), std::abs(page.total.sales)) == value_max)
-            co_return http::problem(422, "The sums of this report are too large. Check the purchase prices.",
-                                    "report-too-large");
+            co_return report_too_large();
         has_more = page.has_more && !page.rows.empty();
         if (has_more) report.next = ValueRequest::cursor_of(wanted.after = page.rows.back().position);
         add_report_page(report, std::move(page), wanted, days);
@@ -207,7 +220,74 @@ Handling report_margins(const RouteContext& context, http::Request& request, Mar
     co_return co_await std::move(answer);
 }
 
+struct MovementRequest : ReportDays {
+    std::string format = "json";
+
+    void read(http::Parameters& given) {
+        read_both(given);
+        given.choice("format", format, {"json", "csv"});
+    }
+};
+
+Handling report_movements(const RouteContext& context, http::Request& request, MovementRequest wanted,
+                          Answers<MovementReport> reply) {
+    CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
+    const std::string& zone = view->settings.time_zone;
+    // Today ends with the last entry, as in the stock report, also if a frontend's clock is ahead.
+    const auto start_of = [&, now = context.node.scheduler.wall_now()](std::chrono::sys_days day) {
+        const base::WallTime start = base::start_of_day(day, zone);
+        return start <= now ? start : base::WallTime{INT64_MAX};
+    };
+    const ReadMovements period{start_of(wanted.first), start_of(wanted.last + std::chrono::days(1))};
+    CO_TRY(report, co_await ask_ledger(context, method::read_movements, period, request.deadline));
+
+    const int decimals = base::decimals_of(context.config.currency);
+    report.from = base::local_day(base::start_of_day(wanted.first, zone), zone);
+    report.to = base::local_day(base::start_of_day(wanted.last, zone), zone);
+    report.currency = context.config.currency;
+    report.decimals = decimals;
+    std::string csv = std::string(shop::csv_byte_order_mark) +
+                      "from,to,opening,bought,sold,sent_back,counted,revalued,closing,currency\r\n" +
+                      report.from + ',' + report.to + ',';
+    for (const std::int64_t value : {report.opening, report.bought, report.sold, report.sent_back,
+                                     report.counted, report.revalued, report.closing}) {
+        if (std::abs(value) >= value_max) co_return report_too_large();
+        csv += shop::csv_price(value, decimals) + ',';
+    }
+    if (wanted.format == "json") co_return reply(report).with("Cache-Control", "no-store");
+    co_return csv_response(csv + report.currency + "\r\n",
+                           "stock-movements-" + report.from + '-' + report.to);
+}
+
 // ---- Suppliers ----
+
+Handling list_deliveries(const RouteContext& context, http::Request& request, BookQuery path,
+                         Answers<BookDeliveries> reply) {
+    const shop::ItemId item{path.item};
+    CO_TRY(found, co_await ask_ledger(context, method::read_deliveries, item, request.deadline));
+    if (found.item != item) co_return refusal_response(shop::UnknownItem{item}.refusal());
+    CO_TRY(days, co_await localise(context, found, request.deadline));
+    for (BookDelivery& delivery : found.deliveries)
+        delivery.day = days.of(delivery.at);
+    co_return reply(found).with("Cache-Control", "no-store");
+}
+
+struct ReturnsQuery : ReadReturns {
+    void read(http::Parameters& given) {
+        read_after(given, after, "the number of a return");
+        given.number("limit", limit, {.max = base::limits::page_books_max});
+    }
+};
+
+Handling list_returns(const RouteContext& context, http::Request& request, ReturnsQuery query,
+                      Answers<ReturnPage> reply) {
+    const ReadReturns& wanted = query;
+    CO_TRY(page, co_await ask_ledger(context, method::read_returns, wanted, request.deadline));
+    CO_TRY(days, co_await localise(context, page, request.deadline));
+    for (ListedReturn& returned : page.returns)
+        returned.day = days.of(returned.at);
+    co_return reply(page).with("Cache-Control", "no-store");
+}
 
 Handling list_suppliers(const RouteContext& context, http::Request& request, Answers<Suppliers> reply) {
     CO_TRY(found, co_await ask_ledger(context, method::read_suppliers, no_request, request.deadline));
@@ -226,11 +306,8 @@ Checking<SupplierReturn> find_return(const RouteContext& context, shop::EntryNum
     CO_TRY(found, co_await ask_ledger(context, method::read_supplier_return, entry, deadline));
     if (found.number != entry)
         co_return http::problem(404, "There is no return to a supplier with this number.", "unknown-return");
-    CO_TRY(view, co_await context.settings.read(step_deadline(context, deadline)));
-    DayNames days(view->settings.time_zone);
+    CO_TRY(days, co_await localise(context, found, deadline));
     found.day = days.of(found.at);
-    found.currency = context.config.currency;
-    found.decimals = base::decimals_of(found.currency);
     for (SupplierReturnLine& line : found.lines)
         line.last_delivery = days.of(line.delivered_at);
     co_return std::move(found);
@@ -248,11 +325,30 @@ Handling print_return(const RouteContext& context, http::Request& request, Retur
     co_return paper_response(request, printer);
 }
 
+/// The ledger never forgets a delivery, so the repetition of a booked return passes, too.
+Checking<void> check_deliveries(const RouteContext& context, SentBackLines named, base::TimePoint deadline) {
+    std::erase_if(named.lines, [](const auto& line) { return line.delivery == shop::EntryNumber{}; });
+    if (named.lines.empty()) co_return Checked<void>();
+    if (context.link.feature_level() < 15) co_return feature_level_response(15);
+
+    CO_TRY(unknown, co_await ask_ledger(context, method::find_unknown_deliveries, named, deadline));
+    if (unknown.lines.empty()) co_return Checked<void>();
+    const shop::SentBackLine& line = unknown.lines.front();
+    co_return http::problem(
+        404,
+        std::format(
+            "Item {0} has no delivery {1}; nothing was changed. GET /v1/books/{0}/deliveries lists them.",
+            number(line.item), number(line.delivery)),
+        "unknown-delivery");
+}
+
 Handling return_to_supplier(const RouteContext& context, http::Request& request, shop::ReturnToSupplier back,
                             Answers<SupplierReturn, 201>) {
     const base::TimePoint deadline = request.deadline;
     // Check first that the order servers answer, because they have to write the return's slip.
     CO_CHECK(co_await ask_ledger(context, method::read_supplier_return, shop::EntryNumber{}, deadline));
+    SentBackLines named{back.lines};
+    CO_CHECK(co_await check_deliveries(context, std::move(named), deadline));
     request.deadline = step_deadline(context, deadline);
     Reply changed = co_await propose_change(context.changes, request, std::move(back));
     if (changed.status != 200) co_return changed;
@@ -278,6 +374,12 @@ void value_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     route(get, "/v1/reports/stock", owners, &report_stock);
     route(get, "/v1/reports/margins", owners, &report_margins);
+    route(get, "/v1/reports/stock-movements", {.access = owners.access, .level = 15, .time = ledger_wait_max},
+          &report_movements);
+    route(get, "/v1/books/{id}/deliveries", {.access = staff.access, .level = 15, .time = ledger_wait_max},
+          &list_deliveries);
+    route(get, "/v1/supplier-returns", {.access = staff.access, .level = 15, .time = ledger_wait_max},
+          &list_returns);
     route(get, "/v1/suppliers", {staff.access, level}, &list_suppliers);
     route(post, "/v1/supplier-returns", staff, &return_to_supplier);
     route(get, "/v1/supplier-returns/{number}", staff, &show_return);

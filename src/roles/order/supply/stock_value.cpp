@@ -10,28 +10,6 @@ namespace {
 using shop::EntryNumber;
 using shop::ItemId;
 
-/// Copies with their value.
-struct Lot {
-    std::int64_t copies = 0, value = 0;
-    static constexpr auto fields() { return list(&Lot::copies, &Lot::value); }
-    bool operator==(const Lot&) const = default;
-
-    /// The value of `count` such copies, rounded half away from 0.
-    std::int64_t worth(std::int64_t count) const {
-        __extension__ using Wide = __int128;
-        if (copies <= 0) return 0;
-        const Wide exact = (2 * Wide{value} * std::abs(count) + copies) / (2 * Wide{copies});
-        return static_cast<std::int64_t>(std::min<Wide>(exact, value_max)) * (count < 0 ? -1 : 1);
-    }
-    void add(const Lot& more) { *this = {copies + more.copies, std::min(value + more.value, value_max)}; }
-    /// Removes at most `count` copies.
-    Lot take(std::int64_t count) {
-        const Lot part{std::min(count, copies), worth(std::min(count, copies))};
-        *this = {copies - part.copies, value - part.value};
-        return part;
-    }
-};
-
 Lot lot_of(const BookValue& book) {
     return {book.copies(), book.value};
 }
@@ -44,6 +22,7 @@ Lot usual_rate(const BookValue& book) {
 /// Adds `copies` and `value`, which may be negative.
 void shift_value(BookValue& book, std::int64_t copies, std::int64_t value) {
     book.balance += copies;
+    book.free = std::min(book.free, book.copies());
     const bool has_value = book.price && book.copies() > 0;
     book.value = has_value ? std::clamp<std::int64_t>(book.value + value, 0, value_max) : 0;
 }
@@ -55,50 +34,61 @@ std::int64_t move_at_average(BookValue& book, std::int64_t copies) {
     return std::abs(value);
 }
 
-/// Calls `change` with the book, and stores the result.
+/// Says why a book's value has changed. The reference outlives it.
+class Causes {
+public:
+    explicit Causes(const BookValue& book) : book_(book), explained_(book.value) {}
+
+    void add(StockMovements::Kind kind, std::int64_t value) {
+        movements.add(kind, value);
+        explained_ += value;
+    }
+    /// Gives `kind` the change that has no cause yet.
+    void add_rest(StockMovements::Kind kind) { add(kind, book_.value - explained_); }
+
+    StockMovements movements;
+
+private:
+    const BookValue& book_;
+    std::int64_t explained_;
+};
+
+/// Calls `change` with the book and its Causes, and stores the result. A change without a cause is `counted`.
 void change_value(LedgerTables& tables, ItemId item, base::WallTime at, const auto& change) {
-    const BookValue before =
-        tables.find<BookValue>("SELECT value FROM stock WHERE item = ? ORDER BY quarter DESC LIMIT 1", item)
-            .value_or(BookValue());
+    const BookValue before = find_value(tables, item);
     BookValue book = before;
-    change(book);
+    Causes causes(book);
+    change(book, causes);
+    causes.add_rest(&StockMovements::counted);
+
+    const std::int64_t quarter =
+        std::max(book.quarter, quarter_of(at)); // never go back: frontends' clocks differ
+    if (StockMovements& sums = causes.movements; sums != StockMovements()) {
+        sums.add(tables.find<StockMovements>("SELECT value FROM movements WHERE quarter = ?", quarter)
+                     .value_or(StockMovements()));
+        tables.sql("REPLACE INTO movements VALUES(?, ?)", quarter, sealed(sums)).run();
+    }
     if (book == before) return;
-    book.quarter = std::max(book.quarter, quarter_of(at)); // never go back: frontends' clocks differ
+    book.quarter = quarter;
     tables.sql("REPLACE INTO stock VALUES(?, ?, ?)", item, book.quarter, sealed(book)).run();
 }
 
 // ---- Deliveries ----
 
-struct DeliveredLot {
-    /// The terms that a correction has replaced.
-    struct Former {
-        EntryNumber correction{};
-        Lot rate;
-        std::optional<std::int64_t> price;
-        static constexpr auto fields() { return list(&Former::correction, &Former::rate, &Former::price); }
-    };
-
-    EntryNumber entry{}, import{};
-    base::WallTime at{};
-    std::string reason;
-    std::int64_t copies = 0;
-    std::optional<std::int64_t> price; ///< the purchase price, if the delivery stated one
-    Lot rate;                          ///< the value per copy at which this delivery was booked
-    Lot before;                        ///< the book's other copies at that time
-    bool is_addition = false;          ///< not from a supplier: no price, though the book has one
-    std::vector<Former> former = {};
-    static constexpr auto fields() {
-        using D = DeliveredLot;
-        return list(&D::entry, &D::import, &D::at, &D::reason, &D::copies, &D::price, &D::rate, &D::before,
-                    &D::is_addition, &D::former);
-    }
-};
+StockMovements::Kind kind_of(const DeliveredLot& lot) {
+    return lot.is_bought ? &StockMovements::bought : &StockMovements::counted;
+}
 
 /// Applies an entry without an order to one of its books. References outlive it.
 class StockStep {
 public:
-    StockStep(LedgerTables& tables, const shop::Entry& entry, ItemId item, BookValue& book)
-        : tables_(tables), entry_(entry), mark_(entry.import.value_or({})), item_(item), book_(book) {}
+    StockStep(LedgerTables& tables, const shop::Entry& entry, ItemId item, BookValue& book, Causes& causes)
+        : tables_(tables),
+          entry_(entry),
+          mark_(entry.import.value_or({})),
+          item_(item),
+          book_(book),
+          causes_(causes) {}
 
     /// `copies` is the book's part of Entry::net_stock().
     void apply(std::int64_t copies) {
@@ -107,38 +97,53 @@ public:
             book_.reserved -= copies;
             return;
         }
+        const bool revalues = entry_.purchase && entry_.purchase->revalues;
+        if (revalues && entry_.import && book_.price) keep_value_for_undoing();
         if (entry_.book && entry_.book->purchase_price) set_price(*entry_.book->purchase_price);
         if (mark_.undoes != EntryNumber{}) return undo(copies);
+
         for (const shop::PurchasedCopies& line : entry_.purchased()) {
             if (line.item != item_) continue;
-            set_price(line.price);
-            deliver(line.quantity, line.price);
+            if (!line.is_free()) set_price(line.price);
+            deliver(line.quantity, line.price, line.line);
             copies -= line.quantity;
         }
-        const bool is_found = entry_.order != shop::OrderNumber{} ||
-                              (entry_.count && std::ranges::count(entry_.count->items, item_) > 0);
+        const bool is_sold = entry_.order != shop::OrderNumber{};
+        const bool is_found = is_sold || (entry_.count && std::ranges::count(entry_.count->items, item_) > 0);
         if (is_found || copies == 0)
             move_at_average(book_, copies);
         else
             deliver(copies, entry_.type == shop::entry_type::book_added ? book_.price : std::nullopt);
-        if (entry_.purchase && entry_.purchase->revalues) revalue();
-    }
-
-    std::optional<DeliveredLot> last_delivery() const {
-        return tables_.find<DeliveredLot>(
-            "SELECT value FROM deliveries WHERE item = ? AND copies > 0 ORDER BY entry DESC LIMIT 1", item_);
+        if (is_sold) causes_.add_rest(&StockMovements::sold);
+        if (entry_.type == shop::entry_type::supplier_returned) causes_.add_rest(&StockMovements::sent_back);
+        if (revalues) revalue(0);
     }
 
 private:
     using Lots = std::vector<DeliveredLot>;
 
-    void revalue() {
-        book_.value = Lot{1, book_.price.value_or(0)}.worth(book_.copies());
+    /// Gives all copies but the `free` ones the book's price.
+    void revalue(std::int64_t free) {
+        causes_.add_rest(&StockMovements::counted);
+        book_.free = free;
+        book_.value = Lot{1, book_.price.value_or(0)}.worth(book_.copies() - free);
         book_.valued_by = entry_.number;
+        causes_.add_rest(&StockMovements::revalued);
     }
 
     void set_price(std::int64_t price) {
-        if (!std::exchange(book_.price, price)) revalue();
+        // A correction may be what gives free copies their price.
+        if (!std::exchange(book_.price, price)) revalue(mark_.replaces == EntryNumber{} ? book_.free : 0);
+    }
+
+    void keep_value_for_undoing() {
+        store({.entry = entry_.number,
+               .reason = {},
+               .price = {},
+               .rate = {1, entry_.book ? entry_.book->purchase_price.value_or(0) : 0},
+               .before = lot_of(book_),
+               .is_addition = true,
+               .valued_by = book_.valued_by});
     }
 
     /// Applies stock.opened. If the book has changed during a gap in the journal, values it at its price.
@@ -147,7 +152,7 @@ private:
         move_at_average(book_, copies);
         if (!opened.purchase_price || (copies == 0 && opened.purchase_price == book_.price)) return;
         book_.price = opened.purchase_price;
-        revalue();
+        revalue(0);
     }
 
     Lots all_deliveries() const {
@@ -164,49 +169,97 @@ private:
     }
 
     void note_last_delivery() {
-        const auto last = last_delivery();
-        book_.last_delivery = last ? last->at : base::WallTime{};
+        const Lots last = last_deliveries(tables_, item_, 1);
+        book_.last_delivery = last.empty() ? base::WallTime{} : last.front().at;
     }
 
-    void deliver(std::int64_t copies, std::optional<std::int64_t> price) {
+    void deliver(std::int64_t copies, std::optional<std::int64_t> price,
+                 std::optional<shop::LineTotal> line = {}) {
+        const Lot stated = line ? Lot{line->copies, line->total} : Lot{1, price.value_or(0)};
         const bool corrects = mark_.replaces != EntryNumber{};
+        if (line && line->total == 0 && !book_.price)
+            book_.free = std::max<std::int64_t>(book_.free + copies, 0);
         Lots all = corrects ? all_deliveries() : Lots();
         if (const auto lot = std::ranges::find(all, mark_.replaces, &DeliveredLot::import);
             lot != all.end()) {
             lot->former.push_back({entry_.number, lot->rate, lot->price});
             if (price) lot->price = price;
-            return correct({lot, all.end()}, copies, price ? Lot{1, *price} : lot->rate);
+            lot->has_total |= line.has_value();
+            return correct({lot, all.end()}, copies, price ? stated : lot->rate);
         }
-        const Lot rate = price && copies > 0 ? Lot{1, *price} : usual_rate(book_);
-        if (copies > 0) {
-            const bool is_addition = book_.price && !price && mark_.purpose != "delivery";
-            store({entry_.number, corrects ? mark_.replaces : mark_.id, entry_.at, entry_.reason, copies,
-                   price, rate, lot_of(book_), is_addition});
-            if (!is_addition) book_.last_delivery = entry_.at;
-        }
-        shift_value(book_, copies, rate.worth(copies));
+        if (copies <= 0) return void(move_at_average(book_, copies));
+
+        const bool is_addition = book_.price && !price && mark_.purpose != "delivery";
+        const bool moves_in = entry_.import && mark_.purpose != "delivery"; // a catalogue has no invoice
+        const DeliveredLot lot{entry_.number,
+                               corrects ? mark_.replaces : mark_.id,
+                               entry_.at,
+                               entry_.reason,
+                               copies,
+                               price,
+                               price ? stated : usual_rate(book_),
+                               lot_of(book_),
+                               is_addition,
+                               !is_addition && !moves_in,
+                               line.has_value()};
+        // An entry with several lines for one book keeps its largest, which a return would name.
+        if (const auto other = find_delivery(tables_, item_, lot.entry);
+            !other || !lot.has_total || other->value() <= lot.value())
+            store(lot);
+        if (!is_addition) book_.last_delivery = entry_.at;
+        shift_value(book_, copies, lot.value());
+        causes_.add_rest(kind_of(lot));
     }
 
-    /// Gives the first of `lots` more or fewer copies, and another rate. Later sales have already removed a
-    /// part of its value, so the remaining copies are valued at no less than the lowest of their rates.
+    /// Gives the first of `lots` more or fewer copies, and another rate. Its invoice changes by the whole
+    /// difference. The part for copies that have left the shop counts as `revalued`.
     void correct(std::span<DeliveredLot> lots, std::int64_t copies, Lot rate) {
         DeliveredLot& lot = lots.front();
+        const std::int64_t invoice = lot.value();
         const Lot former = std::exchange(lot.rate, rate);
         lot.copies = std::max<std::int64_t>(lot.copies + copies, 0);
         store(lot);
         note_last_delivery();
-        if (lot.entry < book_.valued_by) return void(move_at_average(book_, copies));
+        correct_value(lots, copies, former);
+        causes_.add(kind_of(lot), lot.value() - invoice);
+        causes_.add_rest(&StockMovements::revalued);
+    }
+
+    /// Later sales have already removed a part of the lot's value, so the remaining copies are valued at no
+    /// less than the lowest of their rates.
+    void correct_value(std::span<const DeliveredLot> lots, std::int64_t copies, Lot former) {
+        const DeliveredLot& lot = lots.front();
+        const Lot rate = lot.rate;
+        const bool stayed_free = book_.free > 0 && lot.has_total && former.value == 0;
+        if (lot.entry < book_.valued_by && !stayed_free) return void(move_at_average(book_, copies));
         const std::int64_t staying = std::max<std::int64_t>(book_.balance + copies, 0);
         if (lot.entry == book_.valued_by && lots.size() == 1 && rate != former) // this lot priced all copies
-            return shift_value(book_, copies, rate.worth(staying) - book_.value);
+            return shift_value(book_, copies, rate.worth(staying - book_.free) - book_.value);
+
         const std::int64_t own = std::min(lot.copies, staying);
         std::vector<std::int64_t> floors;
         if (lot.before.copies > 0) floors.push_back(lot.before.worth(staying));
         for (const DeliveredLot& later : lots)
             if (later.copies > 0) floors.push_back(later.rate.worth(staying));
         const std::int64_t least = floors.empty() ? rate.worth(staying) : std::ranges::min(floors);
-        const std::int64_t change = former.worth(copies) + rate.worth(own) - former.worth(own);
+        // The share of a line total is rounded, so take the difference of two shares.
+        const std::int64_t moved = lot.has_total
+                                       ? former.worth(lot.copies) - former.worth(lot.copies - copies)
+                                       : former.worth(copies);
+        const std::int64_t change = moved + rate.worth(own) - former.worth(own);
         shift_value(book_, copies, std::max(change, std::min<std::int64_t>(least - book_.value, 0)));
+    }
+
+    /// The copies that the import has found get their former value back, as far as they are still there.
+    void undo_revaluation(const DeliveredLot& kept, std::int64_t copies) {
+        shift_value(book_, copies, (copies < 0 ? kept.rate : usual_rate(book_)).worth(copies));
+        causes_.add_rest(&StockMovements::counted);
+        if (book_.valued_by != kept.entry) return;
+
+        const std::int64_t staying = std::min(book_.copies(), kept.before.copies);
+        shift_value(book_, 0, kept.before.worth(staying) - kept.rate.worth(staying));
+        book_.valued_by = kept.valued_by.value_or(EntryNumber{});
+        causes_.add_rest(&StockMovements::revalued);
     }
 
     void undo(std::int64_t copies) {
@@ -219,7 +272,12 @@ private:
         });
         if (lot == all.end()) {
             move_at_average(book_, copies);
+        } else if (lot->valued_by) {
+            return undo_revaluation(*lot, copies);
         } else if (lot->entry == mark_.undoes) {
+            if (lot->has_total && lot->rate.value == 0 && !book_.price)
+                book_.free = std::max<std::int64_t>(book_.free - lot->copies, 0);
+            causes_.add(kind_of(*lot), -lot->value());
             lot->copies = 0;
             correct({lot, all.end()}, std::min<std::int64_t>(copies, 0), lot->rate);
             move_at_average(book_, std::max<std::int64_t>(copies, 0));
@@ -227,12 +285,17 @@ private:
             lot->price = correction_of(*lot)->price;
             correct({lot, all.end()}, copies, correction_of(*lot)->rate);
         }
+        causes_.add_rest(&StockMovements::counted);
+
         // Remove the book's price if the undone import set it and no remaining delivery has a price.
-        const auto has_price = [](const DeliveredLot& one) { return one.price && one.copies > 0; };
+        const auto has_price = [](const DeliveredLot& one) {
+            return one.price && one.copies > 0 && (!one.has_total || one.rate.value > 0);
+        };
         if (entry_.book && !entry_.book->purchase_price && book_.valued_by == mark_.undoes &&
             std::ranges::none_of(all, has_price)) {
             book_.price.reset();
             book_.value = 0;
+            causes_.add_rest(&StockMovements::revalued);
         }
     }
 
@@ -241,24 +304,8 @@ private:
     const shop::ImportMark mark_;
     ItemId item_;
     BookValue& book_;
+    Causes& causes_;
 };
-
-/// Adds a line to a supplier return. Credits the delivery's purchase price, or else the book's `price`.
-void add_returned_line(LedgerTables& tables, SupplierReturn& returned, const shop::StockDelta& leaving,
-                       const std::optional<DeliveredLot>& delivery, std::optional<std::int64_t> price) {
-    SupplierReturnLine& line = returned.lines.emplace_back(SupplierReturnLine{leaving.item, -leaving.delta});
-    tables.sql("SELECT title, isbn FROM titles WHERE item = ?", line.item).each([&](const auto& row) {
-        line.title = row.text(0);
-        line.isbn = row.text(1);
-    });
-    if (delivery) line.delivered_at = delivery->at;
-    if (delivery && delivery->reason != "delivery")
-        line.reason = delivery->reason; // only an unusual reason is shown
-    line.purchase_price = delivery && delivery->price ? delivery->price : price;
-    const std::int64_t credit = Lot{1, line.purchase_price.value_or(0)}.worth(line.quantity);
-    returned.credit = std::min(returned.credit + credit, value_max);
-    if (!line.purchase_price) returned.copies_without_price += line.quantity;
-}
 
 // ---- Orders ----
 
@@ -348,7 +395,7 @@ void exchange_sold(BookValue& book, Handover& handover, std::int64_t copies) {
 ValueFigures follow_sale(BookValue& book, Handover& handover, const OrderedChange& change, bool begins,
                          bool ends, base::WallTime at) {
     const std::int64_t cost_before = handover.sold.value;
-    if (begins) handover.has_value = book.price.has_value(); // even with no copies: a fee may remain
+    if (begins) handover.has_value = book.has_value(); // even with no copies: a fee may remain
     if (begins && change.sold > 0) {
         handover.former_sale = std::exchange(book.last_sale, std::max(book.last_sale, at));
         handover.at = book.last_sale;
@@ -379,6 +426,12 @@ void add_margin(LedgerTables& tables, base::WallTime at, ItemId item, bool test,
 
 } // namespace
 
+BookValue find_value(LedgerTables& tables, ItemId item) {
+    return tables
+        .find<BookValue>("SELECT value FROM stock WHERE item = ? ORDER BY quarter DESC LIMIT 1", item)
+        .value_or(BookValue());
+}
+
 void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::OrderView& before,
                  const shop::OrderView& after) {
     const bool places = entry.type == shop::entry_type::order_placed;
@@ -388,7 +441,7 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
         const OrderedChange& change = value;
         if (change.in_shop == 0 && change.reserved == 0 && change.sold == 0 && change.sales == 0) continue;
         ValueFigures margin{.copies_without_value = change.sold};
-        const auto follow = [&](BookValue& book) {
+        const auto follow = [&](BookValue& book, Causes& causes) {
             constexpr auto select = "SELECT value FROM handovers WHERE number = ? AND item = ?";
             Handover handover =
                 places ? Handover() : tables.find<Handover>(select, after.number, item).value_or(Handover());
@@ -399,6 +452,7 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
                 exchange_copies(book, handover.lost, change.in_shop, handover.lost.value > 0);
             else
                 return;
+            if (was_sold || is_sold) causes.add_rest(&StockMovements::sold);
             tables.sql("REPLACE INTO handovers VALUES(?, ?, ?)", after.number, item, sealed(handover)).run();
         };
         if (entry.number != EntryNumber{}) change_value(tables, item, entry.at, follow);
@@ -411,25 +465,17 @@ void value_stock(LedgerTables& tables, const shop::Entry& entry) {
     if (const auto& book = entry.book) {
         const std::string label = shop::edition_label(*book);
         tables
-            .sql("REPLACE INTO titles VALUES(?, ?, ?, ?, ?)", book->id,
+            .sql("REPLACE INTO titles VALUES(?, ?, ?, ?, ?, ?)", book->id,
                  label.empty() ? book->title : book->title + " (" + label + ")", book->isbn, book->topic,
-                 book->supplier)
+                 book->supplier, shop::spelling_key(book->supplier))
             .run();
         if (changes.empty()) changes.push_back({book->id, 0});
     }
-    const bool returns = entry.type == shop::entry_type::supplier_returned;
-    SupplierReturn returned{entry.number, entry.at};
     for (const shop::StockDelta& change : changes)
-        change_value(tables, change.item, entry.at, [&](BookValue& book) {
-            StockStep step(tables, entry, change.item, book);
-            step.apply(change.delta);
-            if (returns) add_returned_line(tables, returned, change, step.last_delivery(), book.price);
+        change_value(tables, change.item, entry.at, [&](BookValue& book, Causes& causes) {
+            StockStep(tables, entry, change.item, book, causes).apply(change.delta);
         });
-    if (!returns) return;
-    returned.supplier = entry.purchase.value_or({}).supplier;
-    returned.reason = entry.reason;
-    returned.by = entry.by;
-    tables.sql("INSERT INTO supplier_returns VALUES(?, ?)", entry.number, sealed(returned)).run();
+    if (entry.type == shop::entry_type::supplier_returned) add_supplier_return(tables, entry);
 }
 
 } // namespace bookstore::roles::order

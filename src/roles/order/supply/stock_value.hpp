@@ -12,21 +12,45 @@
 namespace bookstore::roles::order {
 
 /// `stock` has a BookValue for each quarter of an hour in which a book has changed, and `margins` has the
-/// ValueFigures of its sales then. A day begins with such a quarter in every time zone.
+/// ValueFigures of its sales then. `movements` has the StockMovements of all books then. A day begins with
+/// such a quarter in every time zone.
 inline constexpr const char* value_schema = R"(
     BEGIN;
-    CREATE TABLE IF NOT EXISTS titles(item INTEGER PRIMARY KEY, title, isbn, topic, supplier);
+    CREATE TABLE IF NOT EXISTS titles(item INTEGER PRIMARY KEY, title, isbn, topic, supplier, supplier_key);
     CREATE TABLE IF NOT EXISTS stock(item, quarter, value, PRIMARY KEY(item, quarter)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS deliveries(item, entry, copies, value, PRIMARY KEY(item, entry)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS handovers(number, item, value, PRIMARY KEY(number, item)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS margins(quarter, item, test, value, PRIMARY KEY(quarter, item, test))
         WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS supplier_returns(entry INTEGER PRIMARY KEY, value);
+    CREATE TABLE IF NOT EXISTS movements(quarter INTEGER PRIMARY KEY, value);
     COMMIT)";
 
 constexpr std::int64_t quarter_of(base::WallTime time) {
     return static_cast<std::int64_t>(time) / 900'000;
 }
+
+/// Copies with their value.
+struct Lot {
+    std::int64_t copies = 0, value = 0;
+    static constexpr auto fields() { return list(&Lot::copies, &Lot::value); }
+    bool operator==(const Lot&) const = default;
+
+    /// The value of `count` such copies, rounded half away from 0.
+    std::int64_t worth(std::int64_t count) const {
+        __extension__ using Wide = __int128;
+        if (copies <= 0) return 0;
+        const Wide exact = (2 * Wide{value} * std::abs(count) + copies) / (2 * Wide{copies});
+        return static_cast<std::int64_t>(std::min<Wide>(exact, value_max)) * (count < 0 ? -1 : 1);
+    }
+    void add(const Lot& more) { *this = {copies + more.copies, std::min(value + more.value, value_max)}; }
+    /// Removes at most `count` copies.
+    Lot take(std::int64_t count) {
+        const Lot part{std::min(count, copies), worth(std::min(count, copies))};
+        *this = {copies - part.copies, value - part.value};
+        return part;
+    }
+};
 
 /// The copies of a book that are in the shop, also reserved ones and those of open orders.
 struct BookValue {
@@ -37,15 +61,57 @@ struct BookValue {
     shop::EntryNumber valued_by{}; ///< the last entry that has given all copies one price
     base::WallTime last_sale{}, last_delivery{};
     std::int64_t quarter = 0; ///< the quarter of an hour under which this value is stored
+    std::int64_t free = 0;    ///< copies that came for nothing before the first price, which leaves them out
     static constexpr auto fields() {
         using B = BookValue;
         return list(&B::balance, &B::value, &B::price, &B::reserved, &B::valued_by, &B::last_sale,
-                    &B::last_delivery, &B::quarter);
+                    &B::last_delivery, &B::quarter, &B::free);
     }
     bool operator==(const BookValue&) const = default;
 
     std::int64_t copies() const { return std::max<std::int64_t>(balance, 0); }
+    bool has_value() const { return price || (free > 0 && free == copies()); }
 };
+
+/// A row of `deliveries`. Its column `copies` is 0 for copies that came from no supplier.
+struct DeliveredLot {
+    /// The terms that a correction has replaced.
+    struct Former {
+        shop::EntryNumber correction{};
+        Lot rate;
+        std::optional<std::int64_t> price;
+        static constexpr auto fields() { return list(&Former::correction, &Former::rate, &Former::price); }
+    };
+
+    shop::EntryNumber entry{}, import{};
+    base::WallTime at{};
+    std::string reason;
+    std::int64_t copies = 0;
+    std::optional<std::int64_t> price; ///< the purchase price, if the delivery stated one
+    Lot rate;                          ///< the value per copy at which this delivery was booked
+    Lot before;                        ///< the book's other copies at that time
+    bool is_addition = false;          ///< not from a supplier: no price, though the book has one
+    bool is_bought = false;            ///< it counts as StockMovements::bought, and else as `counted`
+    bool has_total = false;            ///< `rate` is or was a line total
+    std::vector<Former> former = {};
+    /// Set if the row stands for an import that has revalued `before`: the former BookValue::valued_by.
+    std::optional<shop::EntryNumber> valued_by = {};
+    static constexpr auto fields() {
+        using D = DeliveredLot;
+        return list(&D::entry, &D::import, &D::at, &D::reason, &D::copies, &D::price, &D::rate, &D::before,
+                    &D::is_addition, &D::is_bought, &D::has_total, &D::former, &D::valued_by);
+    }
+
+    std::int64_t value() const { return rate.worth(copies); }
+};
+
+/// The book's last deliveries from suppliers, newest first.
+std::vector<DeliveredLot> last_deliveries(LedgerTables& tables, shop::ItemId item,
+                                          std::int64_t limit = INT64_MAX);
+/// Also finds a delivery that was undone.
+std::optional<DeliveredLot> find_delivery(LedgerTables& tables, shop::ItemId item, shop::EntryNumber entry);
+/// Stores the slip of supplier.returned.
+void add_supplier_return(LedgerTables& tables, const shop::Entry& entry);
 
 // Each entry of the journal goes to one of these two, in order.
 
@@ -55,8 +121,15 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
 /// For any other entry, and for those of an order that a recovery has lost.
 void value_stock(LedgerTables& tables, const shop::Entry& entry);
 
+/// The book as it is now.
+BookValue find_value(LedgerTables& tables, shop::ItemId item);
+
 ValuePage read_values(const ReadValues& wanted, LedgerTables& tables);
+MovementReport read_movements(const ReadMovements& wanted, LedgerTables& tables);
+BookDeliveries read_deliveries(shop::ItemId item, LedgerTables& tables);
+SentBackLines find_unknown_deliveries(SentBackLines named, LedgerTables& tables);
 SupplierReturn read_supplier_return(shop::EntryNumber entry, LedgerTables& tables);
+ReturnPage read_returns(const ReadReturns& wanted, LedgerTables& tables);
 Suppliers read_suppliers(LedgerTables& tables);
 
 } // namespace bookstore::roles::order

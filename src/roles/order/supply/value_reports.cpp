@@ -20,11 +20,12 @@ using RankedRows = std::vector<RankedRow>;
 
 RankedRows stock_rows(const ReadValues& wanted, LedgerTables& tables) {
     const bool needs_all = wanted.with_total || wanted.ranked;
-    const std::string topic = wanted.topic.value_or(""), supplier = wanted.supplier.value_or("");
+    const std::string topic = wanted.topic.value_or(""),
+                      supplier = shop::spelling_key(wanted.supplier.value_or(""));
     // With max(), SQLite takes the other columns from the row that has the maximum.
     auto& found = tables.sql(
         "SELECT item, value, max(quarter) FROM stock WHERE item > ?1 AND quarter < ?2 AND (NOT (?3 OR ?5) OR "
-        "item IN (SELECT item FROM titles WHERE (NOT ?3 OR topic = ?4) AND (NOT ?5 OR supplier = ?6))) "
+        "item IN (SELECT item FROM titles WHERE (NOT ?3 OR topic = ?4) AND (NOT ?5 OR supplier_key = ?6))) "
         "GROUP BY item ORDER BY item",
         needs_all ? 0 : wanted.after.key, quarter_of(wanted.until), wanted.topic.has_value(), topic,
         wanted.supplier.has_value(), supplier);
@@ -33,8 +34,8 @@ RankedRows stock_rows(const ReadValues& wanted, LedgerTables& tables) {
         const auto book = unsealed<BookValue>(found.text(1));
         if (book.copies() == 0 || book.last_sale >= wanted.unsold_since) continue;
         rows.push_back({{wanted.ranked ? -book.value : 0, found.integer(0)},
-                        book.price ? ValueFigures{book.copies(), book.value}
-                                   : ValueFigures{.copies_without_value = book.copies()},
+                        book.has_value() ? ValueFigures{book.copies(), book.value}
+                                         : ValueFigures{.copies_without_value = book.copies()},
                         book.last_sale,
                         book.last_delivery});
     }
@@ -47,7 +48,7 @@ using FiguresByKey = boost::unordered_flat_map<std::int64_t, ValueFigures>;
 /// Sums the figures by topic or by supplier. Each sum is kept under the id of its first book.
 void group_books(FiguresByKey& sums, bool by_topic, LedgerTables& tables) {
     std::unordered_map<std::string, std::int64_t> first;
-    tables.sql("SELECT item, iif(?, topic, supplier) FROM titles ORDER BY item", by_topic)
+    tables.sql("SELECT item, iif(?, topic, supplier_key) FROM titles ORDER BY item", by_topic)
         .each([&](const auto& row) {
             const auto own = sums.find(row.integer(0));
             if (own == sums.end()) return;
@@ -107,15 +108,25 @@ ValuePage read_values(const ReadValues& wanted, LedgerTables& tables) {
     return page;
 }
 
-SupplierReturn read_supplier_return(shop::EntryNumber entry, LedgerTables& tables) {
-    return tables.find<SupplierReturn>("SELECT value FROM supplier_returns WHERE entry = ?", entry)
-        .value_or(SupplierReturn());
+MovementReport read_movements(const ReadMovements& wanted, LedgerTables& tables) {
+    MovementReport report;
+    tables.sql("SELECT quarter, value FROM movements WHERE quarter < ?", quarter_of(wanted.until))
+        .each([&](const auto& row) {
+            const auto movements = unsealed<StockMovements>(row.text(1));
+            if (row.integer(0) >= quarter_of(wanted.from))
+                report.add(movements);
+            else
+                report.opening = std::clamp(report.opening + movements.sum(), -value_max, value_max);
+        });
+    report.closing = report.opening + report.sum();
+    return report;
 }
 
 Suppliers read_suppliers(LedgerTables& tables) {
     Suppliers found;
     tables
-        .sql("SELECT DISTINCT supplier FROM titles WHERE length(supplier) > 0 ORDER BY 1 LIMIT ?",
+        .sql("SELECT min(supplier) FROM titles WHERE length(supplier) > 0 GROUP BY supplier_key ORDER BY 1 "
+             "LIMIT ?",
              Suppliers::count_max)
         .each([&](const auto& row) { found.names.emplace_back(row.text(0)); });
     return found;
@@ -124,6 +135,10 @@ Suppliers read_suppliers(LedgerTables& tables) {
 void serve_supply(LedgerCache& ledger) {
     ledger.serve_from_tables(method::read_values, &read_values);
     ledger.serve_from_tables(method::read_supplier_return, &read_supplier_return);
+    ledger.serve_from_tables(method::read_movements, &read_movements);
+    ledger.serve_from_tables(method::read_deliveries, &read_deliveries);
+    ledger.serve_from_tables(method::find_unknown_deliveries, &find_unknown_deliveries);
+    ledger.serve_from_tables(method::read_returns, &read_returns);
     ledger.serve_from_tables(method::read_suppliers,
                              [](NoRequest, LedgerTables& tables) { return read_suppliers(tables); });
 }

@@ -68,6 +68,37 @@ std::optional<CatalogOutcome> describe_card_change(const Catalog& catalog, const
     return std::nullopt;
 }
 
+CardResult plan_card(const Catalog& catalog, const ImportedCard& given, bool update) {
+    const auto known = cards_with(catalog, given.code);
+    if (known.empty())
+        return {std::string(given.balance == 0      ? card_result::empty
+                            : given.code.finds_book ? card_result::unfit
+                                                    : import_result::added)};
+
+    const GiftCard* present = find_card(catalog, given.code);
+    const StoredCard& card =
+        *catalog.gift_cards.find(present != nullptr ? present->card : known.front().second);
+    const auto result = [&](std::string_view word) {
+        return CardResult{std::string(word), card.card, card.balance};
+    };
+    if (given.balance == card.imported.value_or(card.balance)) return result(import_result::same);
+    // A held card may have been used in entries that a restore has lost.
+    if (!card.imported || card.used || is_card_held(catalog, card.card)) return result(card_result::used);
+    return result(update ? import_result::updated : import_result::differs);
+}
+
+/// Notes whether the card's balance is still that of its import.
+void note_import(Catalog& catalog, const CardMovement& moved, bool imports) {
+    const StoredCard* card = catalog.gift_cards.find(moved.card);
+    if (card == nullptr || catalog.rules_level() < 15 || (!imports && !card->imported)) return;
+    catalog.gift_cards.change(moved.card, [&](StoredCard& row) {
+        if (imports)
+            row.imported = row.balance;
+        else
+            row.used = true;
+    });
+}
+
 } // namespace
 
 const GiftCard* find_card(const Catalog& catalog, const CardCode& code) {
@@ -153,6 +184,53 @@ CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry ent
     return outcome_of(catalog, entry);
 }
 
+// ---- Imports ----
+
+CatalogOutcome preview(const Catalog& catalog, const ImportGiftCards& import) {
+    if (!decides_checkouts(catalog) || catalog.rules_level() < 15) return NotReady{};
+    if (record::check(import)) return InvalidCommand{};
+
+    CardsImported planned;
+    for (const ImportedCard& card : import.cards)
+        planned.results.push_back(plan_card(catalog, card, import.update));
+    const auto added = std::ranges::count(planned.results, import_result::added, &CardResult::result);
+    if (catalog.gift_cards.size() + static_cast<std::size_t>(added) > GiftCard::count_max)
+        return Refused{Reason::too_many_cards};
+    return planned;
+}
+
+CatalogOutcome change(Catalog& catalog, const ImportGiftCards& import, Entry entry) {
+    CatalogOutcome outcome = preview(catalog, import);
+    auto* planned = std::get_if<CardsImported>(&outcome);
+    if (planned == nullptr) return outcome;
+
+    std::vector<CardSale> added;
+    CardChange updates;
+    for (const auto& [given, result] : std::views::zip(import.cards, planned->results)) {
+        if (result.result == import_result::added) added.push_back({given.code, given.balance});
+        if (result.result == import_result::updated)
+            updates.movements.push_back(movement_of(catalog, result.card, given.balance - result.balance));
+    }
+    CardChange additions = change_for(catalog, added);
+    auto made = additions.movements.begin();
+    for (CardResult& result : planned->results)
+        if (result.result == import_result::added) result.card = made++->card;
+
+    // A catalog that takes these entries over recognises the cards, so they need no key.
+    entry.key.clear();
+    entry.request = 0;
+    const auto book = [&](std::string_view type, CardChange change) {
+        if (change.movements.empty()) return;
+        Entry opening = entry;
+        opening.type = type;
+        opening.gift_cards.emplace(std::move(change)).opening = true;
+        publish(catalog, opening);
+    };
+    book(entry_type::gift_card_issued, std::move(additions));
+    book(entry_type::gift_card_corrected, std::move(updates));
+    return outcome;
+}
+
 // ---- Orders ----
 
 void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited) {
@@ -227,6 +305,8 @@ void enact_cards(Catalog& catalog, const Entry& entry) {
             set_balance(catalog, moved.card, moved.balance);
         else
             put_card(catalog, moved, catalog.rules_level() >= 15);
+        if (entry.type != entry_type::gift_card_opened)
+            note_import(catalog, moved, entry.gift_cards->opening);
         // Money leaves a held card only after the staff has confirmed that, which releases the card.
         if (moved.amount < 0 && is_card_held(catalog, moved.card))
             catalog.gift_cards.change(moved.card,
@@ -244,6 +324,7 @@ void undo_cards(Catalog& catalog, const Entry& entry) {
             erase_card(catalog, moved.card);
         else
             put_card(catalog, {moved.card, change.former_hash, change.former_last4, moved.balance}, false);
+        if (change.opening) note_import(catalog, moved, true);
     }
 }
 

@@ -24,6 +24,9 @@ struct RowDecision {
     Edited edit = {};                ///< of a book that is added or updated
     bool counts = false;             ///< it sets the stock of a known book, perhaps to the same number
     bool has_purchase_price = false; ///< the row gives a purchase price or discount
+    bool revalues = false;           ///< a catalogue replaces a known book's stock and its purchase price
+    std::optional<std::int64_t> given_price = {}; ///< the row's purchase price, also one of 0
+    std::optional<LineTotal> line = {};           ///< values the row's copies, instead of the book's price
 
     bool writes() const {
         return counts || result.result == import_result::added || result.result == import_result::updated;
@@ -31,7 +34,7 @@ struct RowDecision {
 };
 
 bool gives_purchase_price(const ImportRow& row) {
-    return row.values.purchase_price || !row.values.purchase_discount.empty();
+    return row.values.purchase_price || !row.values.purchase_discount.empty() || row.values.purchase_total;
 }
 
 RowDecision refuse_row(std::string reason, std::string problem, ItemId item = {}) {
@@ -128,6 +131,8 @@ public:
             if (const auto first = matches[i].repeats)
                 decisions[i] = decide_repeated(row_at(i), import_.books[*first], decisions[*first]);
         if (purpose_ == Purpose::prices && catalog_.rules_level() >= 12) refuse_two_prices(decisions);
+        for (std::size_t i = 0; i < decisions.size() && catalog_.rules_level() >= 15; ++i)
+            follow_price(import_.books[i].values, decisions[i]);
         return decisions;
     }
 
@@ -153,6 +158,12 @@ private:
             std::erase(row.members, "purchase_price");
             row.values.purchase_price.reset();
             row.values.purchase_discount.clear();
+            row.values.purchase_total.reset();
+        }
+        if (const auto total = row.values.purchase_total;
+            total && row.values.stock > 0 && (total == 0 || !row.values.purchase_price)) {
+            row.values.purchase_price = LineTotal{row.values.stock, *total}.price();
+            if (!row.has("purchase_price")) row.members.emplace_back("purchase_price");
         }
         row.values.stock -= choice_for(index).booked;
         return row;
@@ -166,6 +177,39 @@ private:
         if (row.has("cost") && !given.keeps_cost) listed.cost = given.cost;
         given.purchase_price = price_after_discount(catalog_, listed, given.purchase_discount);
         if (!row.has("purchase_price")) row.members.emplace_back("purchase_price");
+    }
+
+    /// Returns the row's purchase price. Takes a price of 0 out of the row, so that no book gets it.
+    std::optional<std::int64_t> take_price(ImportRow& row, const StoredBook* known) const {
+        apply_discount(row, known);
+        const std::optional<std::int64_t> price = row.values.purchase_price;
+        if (price == 0 && catalog_.rules_level() >= 15) {
+            std::erase(row.members, "purchase_price");
+            row.values.purchase_price.reset();
+        }
+        return price;
+    }
+
+    /// Notes the value of the row's copies, and a price that needs the staff's confirmation.
+    void follow_price(const ImportedBook& row, RowDecision& decision) const {
+        if (!decision.given_price) return;
+        if (row.stock > 0 && (row.purchase_total || decision.given_price == 0))
+            decision.line = LineTotal{row.stock, row.purchase_total.value_or(0)};
+
+        // Only the ledger knows what a corrected delivery has cost, unless the book still has that price.
+        ImportResult& result = decision.result;
+        const ImportRecord* replaced = catalog_.imports.find(import_.replaces);
+        if (replaced != nullptr && result.result == import_result::same &&
+            (decision.line || catalog_.counted(result.item).restocked > replaced->last)) {
+            result.result = import_result::updated;
+            result.changed = {"purchase_price"};
+        }
+
+        const bool uses_price = purpose_ == Purpose::delivery || result.result == import_result::added ||
+                                decision.edit.changes("purchase_price");
+        if (decision.writes() && uses_price &&
+            is_implausible(catalog_, *decision.given_price, decision.edit.book.cost))
+            result.surprises.emplace_back(surprise::purchase_price);
     }
 
     RowDecision decide(const ImportRow& row, const RowMatch& match, bool chosen) {
@@ -318,7 +362,7 @@ private:
 
     /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
     RowDecision decide_new(ImportRow row, const StoredBook* withdrawn) {
-        apply_discount(row, nullptr);
+        const auto price = take_price(row, nullptr);
         for (const auto& [member, name] :
              {std::pair("title", "title"), {"topic", "topic"}, {"cost", "price"}})
             if (!row.has(member) && !import_.defaults.has(member))
@@ -327,13 +371,19 @@ private:
                                       std::string(name));
         Book book = with_defaults(import_, row);
         if (book.variant.empty()) book.variant = row.values.new_variant;
-        if (withdrawn != nullptr) return decide_withdrawn(row, std::move(book), *withdrawn);
+        if (withdrawn != nullptr) {
+            RowDecision decision = decide_withdrawn(row, std::move(book), *withdrawn);
+            decision.given_price = price;
+            return decision;
+        }
         if (book.id == ItemId{}) book.id = free_id(row.values.new_id);
         if (book.id == ItemId{})
             return refuse_row("needs_id", "there is no id above the highest one; give the book an id");
         if (auto refusal = refuse_invalid(book)) return std::move(*refusal);
         new_ids_.insert(book.id);
-        return {{std::string(import_result::added), book.id}, {std::move(book), {}}};
+        return {.result = {std::string(import_result::added), book.id},
+                .edit = {std::move(book), {}},
+                .given_price = price};
     }
 
     RowDecision decide_withdrawn(const ImportRow& row, Book given, const StoredBook& book) const {
@@ -424,7 +474,7 @@ private:
                               book.id);
         std::vector<std::string> surprises;
         if (protects) surprises = protect(row, book.book());
-        apply_discount(row, &book);
+        const auto price = take_price(row, &book);
         if (row.values.keeps_cost) std::erase(row.members, "cost");
         std::erase_if(row.members, [&](const std::string& name) {
             return !takes(name) && (counts_copies(name) || !only_.empty());
@@ -448,22 +498,29 @@ private:
             std::erase_if(row.members, counts_copies);
             surprises.emplace_back(surprise::outdated);
         }
-        RowDecision decision = decide_edit(row, book);
+        // Another system's file describes the whole stock: its copies, and what they have cost.
+        const bool values_stock = catalog_.rules_level() >= 15 && purpose_ == Purpose::catalogue &&
+                                  row.has("stock") && row.values.exported == 0 && price > 0;
+        RowDecision decision = decide_edit(row, book, values_stock);
         if (decision.result.result == import_result::refused) return decision;
         decision.counts =
             protects && !adds && row.has("stock") && (is_count || decision.edit.changes("stock"));
         decision.has_purchase_price = row.has("purchase_price");
+        decision.given_price = price;
+        decision.revalues = values_stock && decision.edit.changes("purchase_price");
         if (!surprises.empty()) decision.result.former = former_values(book, false);
         decision.result.surprises = std::move(surprises);
         return decision;
     }
 
-    RowDecision decide_edit(ImportRow row, const StoredBook& book) const {
+    RowDecision decide_edit(ImportRow row, const StoredBook& book, bool values_stock) const {
         Edited edit = edited(book, row);
         ImportResult result{std::string(edit.changed.empty() ? import_result::same : import_result::differs),
                             book.id, edit.changed};
         if (!import_.update && only_.empty()) {
-            std::erase_if(row.members, std::not_fn(counts_copies));
+            std::erase_if(row.members, [&](const std::string& name) {
+                return !counts_copies(name) && !(values_stock && name == "purchase_price");
+            });
             edit = edited(book, row);
         }
         if (edit.changed.empty()) return {std::move(result), std::move(edit)};
@@ -539,6 +596,23 @@ private:
     TakenCodes codes_;
 };
 
+/// The terms on which a row's copies come. `old` is null for a new book.
+std::optional<Purchasing> purchase_of_row(const RowDecision& decision, const StoredBook* old,
+                                          const ImportMark& mark) {
+    if (decision.revalues) return Purchasing{.revalues = true};
+    if (old != nullptr && parse_purpose(mark.purpose) != Purpose::delivery) return std::nullopt;
+
+    const Book& book = decision.edit.book;
+    const std::int64_t copies = book.stock - (old == nullptr ? 0 : old->stock);
+    if (decision.line)
+        return Purchasing{{{book.id, copies, decision.given_price.value_or(0), decision.line}}};
+    // A correction that gives no price keeps the original one.
+    if (old == nullptr || !book.purchase_price ||
+        (!decision.has_purchase_price && mark.replaces != EntryNumber{}))
+        return std::nullopt;
+    return Purchasing{{{book.id, copies, *book.purchase_price}}};
+}
+
 /// `entry` has the mark of the import, unless it cannot be undone.
 void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
     if (!decision.writes()) return;
@@ -554,12 +628,7 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
             if (std::erase(members, "description") > 0) mark.description_version = old->description_key;
             mark.former = patch_of(old->book(), std::move(members));
         }
-        // Record a delivery's purchase price. A correction that gives no price keeps the original one.
-        if (const Book& book = decision.edit.book;
-            old != nullptr && book.purchase_price && parse_purpose(mark.purpose) == Purpose::delivery &&
-            (decision.has_purchase_price || mark.replaces == EntryNumber{}))
-            entry.purchase =
-                Purchasing{{{book.id, book.stock - old->stock, book.purchase_price.value_or(0)}}};
+        if (auto terms = purchase_of_row(decision, old, mark)) entry.purchase = std::move(*terms);
     }
     if (old == nullptr) return publish_addition(catalog, std::move(decision.edit.book), std::move(entry));
     const bool moves = decision.counts || decision.edit.changes("stock");
@@ -673,18 +742,24 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
     const auto is_refused = [](const RowDecision& one) {
         return one.result.result == import_result::refused;
     };
+    NeedsConfirmation asked;
     if (lists_quantities(purpose) && std::ranges::any_of(plan, is_refused))
         std::ranges::replace_if(plan, std::not_fn(is_refused),
                                 refuse_row("other_row", "another row is refused"));
-    else if (NeedsConfirmation asked; repeats_delivery(catalog, import, plan)) {
+    else if (repeats_delivery(catalog, import, plan)) {
         // Only a request with a new key can confirm. With an old key it may be a retry whose outcome the shop
         // has forgotten.
         const bool is_old_key = std::ranges::any_of(catalog.imports.rows(), [&](const ImportRecord& one) {
             return !one.undone && !one.key.empty() && one.key == import.terms.key;
         });
         asked.ask(Question::repeated_delivery, is_old_key ? ChangeTerms().confirmed : import.terms.confirmed);
-        if (!asked.questions.empty()) return asked;
     }
+    const auto doubts_price = [](const RowDecision& one) {
+        return std::ranges::contains(one.result.surprises, surprise::purchase_price);
+    };
+    if (std::ranges::any_of(plan, doubts_price)) asked.ask(Question::purchase_price, import.terms.confirmed);
+    if (!asked.questions.empty()) return asked;
+
     if (id != EntryNumber{})
         entry.import = ImportMark{.id = id,
                                   .purpose = purpose == Purpose::catalogue ? "" : import.purpose,

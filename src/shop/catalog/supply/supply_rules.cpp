@@ -12,6 +12,17 @@ std::int64_t on_order_after(std::int64_t copies, const SupplyHistory::Change& ne
     return std::clamp<std::int64_t>(copies + next.copies, 0, amount_max);
 }
 
+void add_line(std::vector<SentBackLine>& lines, const SentBackLine& line) {
+    const auto same = std::ranges::find_if(lines, [&](const SentBackLine& one) {
+        return one.item == line.item && one.delivery == line.delivery &&
+               one.quantity + line.quantity <= base::limits::quantity_max;
+    });
+    if (same == lines.end())
+        lines.push_back(line);
+    else
+        same->quantity += line.quantity;
+}
+
 } // namespace
 
 CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry) {
@@ -36,13 +47,18 @@ CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry 
 CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry entry) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.shop.journal) return NotReady{};
-    for (const Line& line : command.lines) {
+    Purchasing terms{.supplier = command.supplier, .clears_minimum = command.clear_minimum};
+    for (const SentBackLine& line : command.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         if (book == nullptr) return UnknownItem{line.item};
         if (book->untracked) return Refused{Refused::Reason::untracked};
         const auto same = std::ranges::find(entry.stock, line.item, &StockDelta::item);
         (same != entry.stock.end() ? *same : entry.stock.emplace_back(StockDelta{line.item})).delta -=
             line.quantity;
+        if (catalog.rules_level() >= 15)
+            add_line(terms.sent_back, line);
+        else if (line.delivery != EntryNumber{})
+            return NotReady{};
     }
     StockShort missing{.items = {}, .of_return = true};
     for (const auto& [item, delta] : entry.stock)
@@ -51,7 +67,7 @@ CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry e
     if (!missing.items.empty()) return missing;
     entry.type = entry_type::supplier_returned;
     entry.reason = command.reason;
-    entry.purchase = Purchasing{.supplier = command.supplier, .clears_minimum = command.clear_minimum};
+    entry.purchase = std::move(terms);
     publish(catalog, entry);
     return outcome_of(catalog, entry);
 }
@@ -64,6 +80,23 @@ std::int64_t price_after_discount(const Catalog& catalog, const Book& book, cons
     return (2 * book.cost * (whole - base::parse_amount(percent, 3).value_or(0)) + gross) / (2 * gross);
 }
 
+bool is_implausible(const Catalog& catalog, std::int64_t price, std::int64_t selling_price) {
+    return catalog.rules_level() >= 15 && selling_price > 0 && price > selling_price;
+}
+
+std::optional<NeedsConfirmation> question_of_price(const ChangeTerms& terms) {
+    NeedsConfirmation asked;
+    asked.ask(Question::purchase_price, terms.confirmed);
+    return asked.questions.empty() ? std::nullopt : std::optional(std::move(asked));
+}
+
+PurchasedCopies purchase_of(const Catalog& catalog, StockDelta copies, std::int64_t price,
+                            std::optional<std::int64_t> total) {
+    if (!total && (price > 0 || catalog.rules_level() < 15)) return {copies.item, copies.delta, price};
+    const LineTotal line{copies.delta, total.value_or(0)};
+    return {copies.item, copies.delta, line.price(), line};
+}
+
 void enact_purchase(Catalog& catalog, const Entry& entry) {
     const auto set = [&](ItemId item, auto Book::* member, std::int64_t value) {
         const StoredBook* stored = catalog.inventory.find(item);
@@ -72,7 +105,7 @@ void enact_purchase(Catalog& catalog, const Entry& entry) {
         if (std::exchange(book.*member, value) != value) catalog.inventory.put(book, false);
     };
     for (const PurchasedCopies& line : entry.purchased())
-        set(line.item, &Book::purchase_price, line.price);
+        if (!line.is_free()) set(line.item, &Book::purchase_price, line.price);
     if (entry.purchase && entry.purchase->clears_minimum)
         for (const StockDelta& change : entry.stock)
             set(change.item, &Book::minimum, 0);
