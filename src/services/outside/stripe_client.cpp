@@ -9,6 +9,14 @@ namespace bookstore::outside::stripe {
 using base::Errc;
 
 Client::Call<std::string> Client::send(Request request, base::TimePoint deadline) {
+    for (int repeats = 0;; ++repeats) {
+        auto answer = co_await attempt(request, deadline);
+        const bool is_throttled = !answer && answer.error() == Errc::overloaded;
+        if (!is_throttled || request.verb != http::Verb::get || repeats == read_repeats_max) co_return answer;
+    }
+}
+
+Client::Call<std::string> Client::attempt(Request request, base::TimePoint deadline) {
     constexpr base::Duration burst = base::milliseconds(200); // unused turns of this time are made up for
     const bool is_new_session = request.verb == http::Verb::post && request.endpoint == Session::path;
     const base::TimePoint now = scheduler_.now();

@@ -11,7 +11,7 @@
 
 namespace bookstore::outside::stripe {
 
-/// Thread: the loop. The references outlive this, and this its calls. A call makes one attempt. Its errors:
+/// Thread: the loop. The references outlive this, and this its calls. A change makes one attempt. Errors:
 ///   invalid_argument   Stripe refuses the request for good
 ///   overloaded         the rate is used up, here or at Stripe
 ///   outcome_unknown    Stripe has failed, and will answer the same to this idempotency key for a day
@@ -24,6 +24,8 @@ public:
 
     /// A call that would have to wait longer for its turn fails at once.
     static constexpr base::Duration wait_max = base::seconds(1);
+    /// After Stripe's 429. Work that needs several reads would otherwise begin again, and never end.
+    static constexpr int read_repeats_max = 4;
     /// For each call of background work.
     static constexpr base::Duration call_time = base::seconds(20);
 
@@ -52,6 +54,7 @@ public:
     const std::string& account_problem() const { return account_problem_; }
 
 private:
+    Call<std::string> attempt(Request request, base::TimePoint deadline);
     base::Errc fail(base::Errc error, std::string problem);
     base::Errc fail(const Reply& reply);
 
