@@ -2,6 +2,7 @@
 import itertools
 import json
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -81,18 +82,22 @@ class Whole(unittest.TestCase):
             for process in absent:
                 process.kill()
 
+            keys = itertools.count()
+
             def sells():
                 frontends = [process.id for process in shop.of('frontend') if process.running() and process.readiness()]
-                return any(shop.order((1, 1), key='one', frontend=id_, repeat=False).status == 201 for id_ in frontends)
+                return any(shop.order((1, 1), key=f'sale-{next(keys)}', frontend=id_, repeat=False).status == 201
+                           for id_ in frontends)
             if said.returncode == 0:
                 wait_until(sells, what=f'a sale with seed {seed}')
                 return 'yes, and it sells'
             missing = ' '.join(json.loads(said.stdout)['missing'])
-            if not sells():
-                return 'no, and it stops'
             # Only a start or an election ends by itself.
-            self.assertRegex(missing, f'{processes[1].name} (does not answer|has a tie)|is not ready', f'seed {seed}')
-            return 'no, but a process has caught up meanwhile'
+            if re.search(f'{processes[1].name} (does not answer|has a tie)|is not ready', missing) and sells():
+                return 'no, but a process has caught up meanwhile'
+            # An order server sells until it has missed its leader for an election time-out.
+            wait_until(lambda: not sells(), what=f'the end of sales with seed {seed}')
+            return 'no, and it stops'
 
     def test_status_knows_which_processes_the_shop_can_spare(self):
         with ThreadPoolExecutor(3) as pool:
