@@ -89,7 +89,8 @@ process_of() {
     case $hosts in
     local) cat "/proc/$(pid_of "$1" | grep . || echo none)/stat" 2>/dev/null || true ;;
     ssh) on "$1" "cat /proc/\$(systemctl show --value -p MainPID bookstored@$1)/stat 2>/dev/null || true" ;;
-    lab) grep -lszxF -e "--data-dir=$data/$1" /proc/[0-9]*/cmdline | sed 's/cmdline$/stat/' | xargs -r cat 2>/dev/null || true ;;
+    # With the pattern as an argument of its own, grep would find itself.
+    lab) grep -lszxF --regexp="--data-dir=$data/$1" /proc/[0-9]*/cmdline | sed 's/cmdline$/stat/' | xargs -r cat 2>/dev/null || true ;;
     esac | awk '$3 !~ /[ZX]/ { print $1, $3 ~ /[Tt]/ ? "paused" : "runs" }'
 }
 
@@ -285,7 +286,8 @@ call_between() {
 is_cut() {
     _status=0
     call_between "$1" "$2" --max-time 0.3 || _status=$?
-    [ $_status -ne 28 ] && [ $_status -ne 7 ] || return 0
+    # Three seconds after a cut, the lab closes the connections that have lost something.
+    case $hosts/$_status in */7 | */28 | lab/52 | lab/56) return 0 ;; esac
     echo "a call from $1 to $2 has ended with curl's status $_status" >&2
     return 1
 }
