@@ -109,7 +109,11 @@ ACCESS = {
                  'GET /v1/gift-cards/{card}/paper': 'administrator',
                  'POST /v1/gift-cards/{card}/movements': 'administrator',
                  'POST /v1/gift-cards/{card}/replacement': 'administrator',
+                 'POST /v1/gift-card-batches': 'administrator',
                  'GET /v1/suppliers': 'administrator',
+                 'GET /v1/books/{id}/deliveries': 'administrator',
+                 'GET /v1/reports/stock-movements': 'administrator',
+                 'GET /v1/supplier-returns': 'administrator',
                  'POST /v1/supplier-returns': 'administrator',
                  'GET /v1/supplier-returns/{number}': 'administrator',
                  'GET /v1/supplier-returns/{number}/slip': 'administrator',
@@ -169,7 +173,7 @@ ACCESS = {
                  'GET /web/{file}': 'public',
                  'GET /openapi.json': 'public'},
 }
-QUERIES = {'/v1/reports/margins': 'from=2026-01-01&to=2026-01-01',
+QUERIES = {'/v1/reports/margins': 'from=2026-01-01&to=2026-01-01', '/v1/reports/stock-movements': 'from=2026-01-01&to=2026-01-01',
            '/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
@@ -183,6 +187,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
+          'POST /v1/gift-card-batches': {'gift_cards': [{'code': 'EMPTY-CARD', 'balance': 0}]},
           'POST /v1/supplier-returns': LINES, 'POST /v1/order-payments': {'orders': [999]},
           'POST /v1/tills/{name}/movements': {'amount': 1, 'reason': 'A'}, 'POST /v1/tills/{name}/closings': {'counted': 1},
           'POST /v1/gift-card-lookups': {'code': 'NO-SUCH-CARD'}, 'POST /v1/gift-cards': {'code': 'PRESENT', 'amount': 9},

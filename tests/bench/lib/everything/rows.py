@@ -165,7 +165,8 @@ FIXED_READS = '''/ /ui /office /robots.txt /sitemap.xml /openapi.json /healthz /
     /v1/orders?needs=books /v1/orders?needs=embargo /v1/papers/slips /v1/journal?limit=1000 /v1/ledger?YEAR
     /v1/invoices /v1/reports/sales?YEAR&by=day /v1/reports/sales?YEAR&by=tax /v1/reports/sales?YEAR&by=method
     /v1/reports/sales?from=TODAY&to=TODAY&by=book /v1/reports/stock?at=TODAY /v1/reports/margins?YEAR
-    /v1/tills /v1/tills/main /v1/tills/main/closings /v1/gift-cards'''.split()
+    /v1/tills /v1/tills/main /v1/tills/main/closings /v1/gift-cards /v1/supplier-returns
+    /v1/reports/stock-movements?YEAR'''.split()
 
 ROUTES = [
     *(route(f'GET {target}') for target in FIXED_READS),
@@ -186,6 +187,7 @@ ROUTES = [
     route('PATCH /v1/books/{id}', History.item, lambda h: {'description': h.text(60)}),
     route('PATCH /v1/books/{id}/supply', History.item, {'minimum': 3}),
     route('POST /v1/stock-changes', body=lambda h: {'changes': [{'item': h.item(), 'delta': -1} for _ in range(100)]}),
+    route('GET /v1/books/{id}/deliveries', History.item),
     route('POST /v1/supplier-orders', body=supply),
     route('POST /v1/supplier-returns', body=supply),
     route('GET /v1/supplier-returns/{number}', supplier_return),
@@ -234,6 +236,8 @@ ROUTES = [
     route('GET /v1/tills/main/closings/{closing}/paper', closing),
     route('POST /v1/gift-cards', body=lambda h: {'code': h.code(), 'amount': 5000}),
     route('POST /v1/gift-card-lookups', body=lambda h: {'code': known_code(h)}),
+    route('POST /v1/gift-card-batches',
+          body=lambda h: {'gift_cards': [{'code': h.code(), 'balance': 5000} for _ in range(100)]}),
     route('POST /v1/gift-card-releases', body={}),
     route('GET /v1/gift-cards/{card}', History.card),
     route('GET /v1/gift-cards/{card}/paper', History.card),

@@ -2,86 +2,9 @@
 /// Purchase prices, the value of the stock, margins, and returns to suppliers.
 #include <catch2/catch.hpp>
 
-#include "unit/api/samples.hpp"
+#include "unit/api/supply/owner.hpp"
 
 namespace bookstore::api::value_test {
-
-using Where = std::source_location;
-
-const std::string untaxed = "[shop]\ncurrency = EUR\ntime-zone = Europe/Berlin\n[checkout]\npayment = later\n"
-                            "payment = stripe\nurl = https://books.example\ndelivery = pickup 0\n";
-const std::string shelves = "id,title,topic,price,stock,isbn,supplier,minimum\n"
-                            "1,Tides,sea,20.00,0,9781000000016,Quay,3\n"
-                            "2,=Maps,land,10.70,4,,Quay,0\n"
-                            "3,Dunes,land,5.00,2,,,0\n";
-
-/// The shop begins on 2026-01-31.
-struct Owner {
-    explicit Owner(ShopOptions options = {.settings = untaxed}) : shop((options.books = shelves, options)) {
-        shop.staff.patch("/v1/settings", R"({"staff_payments": ["bank", "cash"]})").expect(200);
-    }
-
-    Answer post(std::string_view target, std::string_view body = "{}") const {
-        return shop.staff.repeating().new_key().post(target, body);
-    }
-    /// `terms` has further members of the change.
-    Answer receive(int item, std::int64_t copies, const std::string& terms,
-                   const std::string& reason = "") const {
-        const std::string change = merged(filled(R"({"item": $, "delta": $})", item, copies), terms);
-        return post("/v1/stock-changes",
-                    filled(R"({"delivery": true, "reason": $, "changes": [$]})", reason, parse(change)));
-    }
-    void count(int item, int copies) const {
-        post("/v1/stock-changes", filled(R"({"changes": [{"item": $, "counted": $}]})", item, copies))
-            .expect(200);
-    }
-    /// Returns the order's path.
-    std::string sell(int item, int copies, int cost) const {
-        const std::string sale =
-            filled(R"({"lines": [{"item": $, "quantity": $, "cost": $}], "payments": [{"method": "cash"}]})",
-                   item, copies, cost);
-        return filled("/v1/orders/$", post("/v1/sales", sale).expect(201).number("/order"));
-    }
-    std::int64_t import(const std::string& purpose, const std::string& rows,
-                        const std::string& more = "{}") const {
-        const std::string batch = merged(filled(R"({"purpose": $, "books": $})", purpose, parse(rows)), more);
-        return post("/v1/book-batches?confirm=repeated-delivery", batch).expect(200).number("/import");
-    }
-    std::int64_t book_note(int copies, int price, const std::string& more = "{}") const {
-        return import("delivery", filled(R"([{"id": 1, "stock": $, "purchase_price": $}])", copies, price),
-                      more);
-    }
-    void undo(std::int64_t id) const {
-        post(filled("/v1/imports/$/undo", id)).expect(200, R"({"undone": true})");
-    }
-    Answer supply(int item, const std::string& patch) const {
-        return shop.staff.patch(filled("/v1/books/$/supply", item), patch);
-    }
-
-    Answer stock(const std::string& query = "") const {
-        return shop.staff.repeating().get("/v1/reports/stock?" + query);
-    }
-    Answer margins(const std::string& query = "") const {
-        return shop.staff.repeating().get("/v1/reports/margins?from=2026-01-31&to=2026-02-02" + query);
-    }
-    /// Of book 1.
-    void is_worth(std::int64_t copies, std::int64_t value, Where where = Where::current()) const {
-        stock("topic=sea")
-            .expect(
-                200,
-                filled(R"({"total": {"copies": $, "value": $, "copies_without_value": 0}})", copies, value),
-                where);
-    }
-    void has_margin(int copies, int sales, int value, Where where = Where::current()) const {
-        margins().expect(200,
-                         filled(R"({"total": {"copies": $, "sales": $, "purchase_value": $, "margin": $}})",
-                                copies, sales, value, sales - value),
-                         where);
-    }
-    void next_day() { shop.skip(std::chrono::days(1)); }
-
-    Shop shop;
-};
 
 TEST_CASE_METHOD(Owner, "the manual's example of the stock's value holds to the cent", "[api][value]") {
     receive(1, 10, R"({"purchase_discount": "42"})").expect(200);
@@ -96,8 +19,8 @@ TEST_CASE_METHOD(Owner, "the manual's example of the stock's value holds to the 
     post(order + "/returns", copies_of(1, 1, R"({"refund": 1800})")).expect(201);
     is_worth(41, 46300);
     has_margin(2, 3600, 2200);
-    post("/v1/supplier-returns", copies_of(1, 10)).expect(201, R"({"credit": 15000, "lines": [
-        {"item": 1, "title": "Tides", "quantity": 10, "last_delivery": "2026-01-31", "reason": "R-17", "purchase_price": 1500}]})");
+    post("/v1/supplier-returns", copies_of(1, 10)).expect(201, R"({"credit": 10800, "lines": [
+        {"item": 1, "title": "Tides", "quantity": 10, "last_delivery": "2026-01-31", "purchase_price": 1080}]})");
     is_worth(31, 35007);
     count(1, 30);
     is_worth(30, 33878);
@@ -129,7 +52,7 @@ TEST_CASE_METHOD(Owner, "a first purchase price values the copies, and a later o
     shop.staff.patch("/v1/books/1", R"({"delta": 2, "purchase_price": 0})").expect(200);
     is_worth(8, 9000);
     shop.restart_all();
-    shop.staff.get("/v1/books/1/supply").expect(200, R"({"purchase_price": 0})");
+    shop.staff.get("/v1/books/1/supply").expect(200, R"({"purchase_price": null})");
 }
 
 TEST_CASE_METHOD(Owner, "a wrong purchase price or report is refused", "[api][value]") {
@@ -149,7 +72,9 @@ TEST_CASE_METHOD(Owner, "a wrong purchase price or report is refused", "[api][va
     shop.staff.get("/v1/reports/margins?from=2020-01-01&to=2026-01-01").expect(400);
     stock().expect(200, R"({"total": {"copies": 6, "value": 0, "copies_without_value": 6}})");
 
-    receive(1, 10'000'000'000, R"({"purchase_price": 10000000000})").expect(200);
+    receive(1, 10'000'000'000, R"({"purchase_price": 10000000000})", "", "?confirm=purchase-price")
+        .expect(200);
+    shop.staff.repeating().get("/v1/reports/stock-movements?from=2026-01-31&to=2026-01-31").expect(422);
     stock().expect(422, R"({"type": "urn:bookstored:report-too-large"})");
     post("/v1/supplier-returns", copies_of(1, 1'000'000)).expect(201);
     supply(1, R"({"purchase_price": 1, "revalue": true})").expect(200);
@@ -368,7 +293,7 @@ TEST_CASE_METHOD(Owner, "copies that turn up are no delivery, and a count takes 
     stock("topic=sea").expect(200, R"({"rows": [{"last_delivery": "2026-01-31"}]})");
     post("/v1/supplier-returns", R"({"lines": [{"item": 1, "quantity": 15}]})")
         .expect(201,
-                R"({"lines": [{"reason": "A2", "last_delivery": "2026-01-31", "purchase_price": 1950}]})");
+                R"({"lines": [{"reason": "A1", "last_delivery": "2026-01-31", "purchase_price": 1000}]})");
     post("/v1/stock-changes", R"({"changes": [{"item": 1, "counted": 20}]})").expect(200);
     is_worth(20, 29'000);
 }
