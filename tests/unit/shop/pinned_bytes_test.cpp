@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 40 && std::variant_size_v<CatalogOutcome> == 39 &&
+static_assert(std::variant_size_v<CatalogCommand> == 41 && std::variant_size_v<CatalogOutcome> == 40 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -37,6 +37,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(MatchQuotedKeys{}, "0d");
     pin(CountInvoicesByYear{}, "21");
     pin(SwitchRules{}, "2200");
+    pin(ImportGiftCards{{{{"h", "CDEF"}, 3}}, true}, "290101680443444546060100");
     pin(ServeQueues{{ItemId{300}}, pinned_time}, "2301ac02f6c1e285e368");
     pin(SellAtCounter{{{ItemId{300}, 2, 900, Discount{"10"}}}, Discount{"", 5}, {{"cash", 7}}, 8, 9},
         "2401ac020401880e01023130000100010a010463617368010e0110011200000000000000");
@@ -117,6 +118,7 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     pin(MoneyBooked{EntryNumber{7}, {{{CardNumber{1}, "", "CDEF", 5}, 3}}}, "250701010004434445460a0600");
     pin(CardBalance{{CardNumber{1}, "", "CDEF", 5}}, "26010004434445460a");
     pin(CodeRefused{"minimum", 5}, "27076d696e696d756d0a");
+    pin(CardsImported{{{"same", CardNumber{1}, 5}}}, "28010473616d65010a");
     pin(NotReady{}, "0b");
     pin(MemoryFull{}, "0c");
     pin(TotalChanged{pinned_lines()}, "0e02ac02074772c3b6c39f6504c4130101520600");
