@@ -1,4 +1,6 @@
 // Reads JSON with Boost.JSON's streaming parser. Each object is a table of one row.
+#include "shop/files/tables/json_objects.hpp"
+
 #include <array>
 #include <charconv>
 #include <unordered_map>
@@ -68,8 +70,9 @@ private:
             return is_among(key_of(name.text), "id title name isbn price");
         };
         if (!is_object && members_depth_ == 1 && depth == 1 && !open_.is_frame &&
-            (key_of(key_) == "books" || (is_among(key_of(key_), "items products data results records rows") &&
-                                         std::ranges::none_of(open_.names, names_book)))) {
+            (is_among(key_of(key_), "books giftcards") ||
+             (is_among(key_of(key_), "items products data results records rows") &&
+              std::ranges::none_of(open_.names, names_book)))) {
             frame_ = std::exchange(open_, {});
             frame_.is_frame = true;
             members_depth_ = 0;
@@ -131,7 +134,7 @@ public:
         notes_.add("format", "The file is JSON.", "JSON");
     }
 
-    std::optional<RawBook> next() {
+    std::optional<JsonObject> next_object() {
         auto& complete = parser_.handler().complete;
         for (std::size_t bytes = 0; complete.empty() || complete.front().is_frame;) {
             if (!complete.empty()) {
@@ -146,6 +149,13 @@ public:
         }
         JsonObject object = std::move(complete.front());
         complete.pop_front();
+        return object;
+    }
+
+    std::optional<RawBook> next() {
+        auto found = next_object();
+        if (!found) return std::nullopt;
+        JsonObject& object = *found;
         RawBook book;
         book.line = object.row.line = notes_.own_line(object.row.line);
         if (object.row.problem.empty()) take_members(object, book);
@@ -289,6 +299,13 @@ private:
 };
 
 } // namespace
+
+void for_each_object(TextReader& text, const CatalogFileOptions& options, const ObjectHandler& take) {
+    Notes notes;
+    ObjectReader reader(text, options, notes);
+    while (const auto object = reader.next_object())
+        take(object->names, object->row);
+}
 
 RawBooks read_json(TextReader& text, const CatalogFileOptions& options, Notes& notes) {
     return [reader = std::make_shared<ObjectReader>(text, options, notes)] { return reader->next(); };

@@ -1,0 +1,13 @@
+#pragma once
+/// \file
+/// The objects of a JSON file, for tables of other things than books.
+#include "shop/files/rows/text_records.hpp"
+
+namespace bookstore::shop::files {
+
+using ObjectHandler = std::function<void(const std::vector<Cell>& names, const TextRecord& values)>;
+
+/// Throws CatalogFileError.
+void for_each_object(TextReader& text, const CatalogFileOptions& options, const ObjectHandler& take);
+
+} // namespace bookstore::shop::files
