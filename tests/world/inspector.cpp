@@ -1,6 +1,8 @@
 #include "world/inspector.hpp"
 
+#include <chrono>
 #include <cmath>
+#include <format>
 
 #include <bookstore/platform/record/json_reader.hpp>
 
@@ -11,6 +13,11 @@ namespace {
 
 constexpr std::array tax_rates{7, 19};
 constexpr std::array money_methods{"bank", "cash", "card", "voucher", "stripe"};
+constexpr std::array movement_kinds{"bought", "sold", "sent_back", "counted", "revalued"};
+
+std::string movements_of(const std::string& day) {
+    return "/v1/reports/stock-movements?from=" + day + "&to=" + day;
+}
 
 double tax_within(double gross, int rate) {
     return gross - gross / (1 + rate / 100.0);
@@ -134,14 +141,70 @@ void Inspector::inspect_values() {
         compare(name + "copies", shown(stock, "copies"), real.shelf);
         compare(name + "left", left, outlay.left, outlay.slack);
         compare(name + "sold", sold, outlay.sold, outlay.slack);
-        const double gone = outlay.returned + outlay.lost;
+        const double gone = outlay.returned + outlay.lost - outlay.revalued;
         if (!real.is_untracked) // without a loss or a return, not a cent is missing
-            compare(name + "sold and left", sold + left, static_cast<double>(outlay.bought) - gone,
-                    outlay.returned == 0 && outlay.lost == 0 && !outlay.has_found && outlay.slack < 2
+            compare(name + "sold and left", sold + left,
+                    static_cast<double>(outlay.first_value + real.bought()) - gone,
+                    outlay.returned == 0 && outlay.lost == 0 && outlay.revalued == 0 && !outlay.has_found &&
+                            outlay.slack < 2
                         ? 0
                         : outlay.slack);
         inspect_sales(title, shown(margins, "copies"), shown(margins, "sales"));
     }
+}
+
+Json Inspector::balanced_movements(const std::string& day, std::int64_t opening) {
+    Json report = get(movements_of(day));
+    const Json stock = get("/v1/reports/stock?at=" + day);
+    std::int64_t sum = opening, value = 0;
+    for (const char* kind : movement_kinds)
+        sum += report.at(kind).as_int64();
+    for (const Json& row : stock.at("rows").as_array())
+        value += number_in(row, "value");
+    if (report.at("opening") != opening || report.at("closing") != sum || sum != value)
+        throw Disagreement(
+            filled("the movements $ do not lead from $ to the stock's value $", report, opening, value));
+    return report;
+}
+
+void Inspector::inspect_movements() {
+    std::int64_t opening = 0;
+    for (const auto& [kind, value] : movements_at_dawn_)
+        opening += value;
+    const Json report = balanced_movements(today(), opening);
+
+    std::map<std::string, double> real;
+    double slack = 0;
+    for (const Title& title : reality_.titles) {
+        if (title.is_untracked) continue;
+        const Outlay& outlay = title.outlay;
+        real["bought"] += static_cast<double>(title.bought());
+        real["sold"] -= outlay.sold;
+        real["sent_back"] -= outlay.returned;
+        real["counted"] -= outlay.lost;
+        real["revalued"] += static_cast<double>(outlay.first_value) + outlay.revalued;
+        slack += outlay.slack;
+    }
+    for (const std::string kind : movement_kinds)
+        compare("value of all movements, " + kind, movements_at_dawn_[kind] + number_in(report, kind),
+                real[kind], kind == "bought" ? 0 : slack);
+}
+
+std::vector<std::int64_t> Inspector::inspect_deliveries(std::size_t title) {
+    constexpr std::int64_t listed_max = 20;
+    const std::vector<Delivery>& all = reality_.titles[title].deliveries;
+    const Json page = get(filled("/v1/books/$/deliveries", title + 1));
+    const auto& listed = page.at("deliveries").as_array();
+    const std::string name = filled("deliveries of book $, ", title + 1);
+    compare(name + "number", std::ssize(listed), std::min<std::int64_t>(std::ssize(all), listed_max));
+    std::vector<std::int64_t> numbers;
+    for (auto real = all.rbegin(); const Json& shown : listed) {
+        compare(name + "copies", number_in(shown, "copies"), real->copies);
+        compare(name + "price", number_in(shown, "price"), real->price());
+        numbers.push_back(number_in(shown, "delivery"));
+        ++real;
+    }
+    return numbers;
 }
 
 void Inspector::inspect_sales(std::size_t title, std::int64_t copies, std::int64_t sales) {
@@ -318,11 +381,18 @@ void Inspector::close_day() {
     for (const std::string& target :
          {"/v1/reports/stock?at=" + today(), "/v1/reports/margins?from=" + today() + "&to=" + today()})
         closed_days_[target] = get(target);
+    const Json& movements = closed_days_[movements_of(today())] = get(movements_of(today()));
+    for (const char* kind : movement_kinds)
+        movements_at_dawn_[kind] += number_in(movements, kind);
 }
 
 void Inspector::inspect_history() {
     for (const auto& [target, report] : closed_days_)
         if (get(target) != report) throw Disagreement(target + " has changed");
+    std::int64_t value = 0;
+    for (std::chrono::sys_days day = std::chrono::year(2026) / 1 / 30; std::format("{:%F}", day) <= today();
+         day += std::chrono::days(1))
+        value = number_in(balanced_movements(std::format("{:%F}", day), value), "closing");
 
     const Client replica = shop_.peer.at("order-0");
     const Json entries = replica.all("/v1/journal?limit=1000", "entries");

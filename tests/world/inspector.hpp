@@ -33,9 +33,14 @@ public:
     void inspect_supplies();
     /// The value of the stock, and the margins since the first day.
     void inspect_values();
+    /// Today's stock movements add up, and those of all days are the real ones.
+    void inspect_movements();
+    /// Returns the numbers of the title's deliveries, the newest first.
+    std::vector<std::int64_t> inspect_deliveries(std::size_t title);
     /// Today's reports must never change again. Call it before the clock moves on.
     void close_day();
-    /// Reads the closed days again, and checks the journal with the rules of `bookstorectl audit`.
+    /// Reads the closed days again, adds up every day's stock movements, and checks the journal with the
+    /// rules of `bookstorectl audit`.
     void inspect_history();
 
     /// All numbers that the shop has shown in the last inspection.
@@ -49,6 +54,8 @@ private:
     std::string today() const;
     void inspect_order(const Customer& customer, const Json& order);
     void inspect_sales(std::size_t title, std::int64_t copies, std::int64_t sales);
+    /// The stock movements of a day. They must lead from `opening` to the value in the day's stock report.
+    Json balanced_movements(const std::string& day, std::int64_t opening);
     void inspect_papers(const Customer& customer, const Json& order);
     void read_ledger();
     std::int64_t posted(const Customer& customer, std::string_view account, int rate = 0);
@@ -65,6 +72,7 @@ private:
     std::map<std::string, Json> papers_;      ///< by number, as first seen
     std::map<std::string, Json> closed_days_; ///< by the report's address
     Figures drawer_at_dawn_, drawer_tax_, drawer_tax_at_dawn_;
+    Figures movements_at_dawn_; ///< of all closed days, by kind
 };
 
 } // namespace bookstore::api::world

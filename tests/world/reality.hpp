@@ -4,6 +4,7 @@
 /// prices are never rounded; only money that changes hands is whole cents.
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -16,13 +17,22 @@ constexpr std::size_t title_count = 3; ///< of the web shop; the goods of the co
 constexpr std::size_t calendar = title_count, greeting_card = title_count + 1;
 using Copies = std::array<std::int64_t, title_count>; ///< of each title
 
+/// A line of a supplier's invoice.
+struct Delivery {
+    std::int64_t copies = 0, total = 0;
+
+    double each() const { return static_cast<double>(total) / static_cast<double>(copies); }
+    std::int64_t price() const { return std::llround(each()); }
+};
+
 /// What the copies of a title have cost, and where that money is now.
 struct Outlay {
-    std::int64_t price = 0; ///< of the last delivery
-    std::int64_t bought = 0;
+    std::int64_t price = 0;       ///< of the last delivery that was not free
+    std::int64_t first_value = 0; ///< of the copies with which the story begins
     bool has_found = false; ///< copies were found at a rounded average, and an undoing explained them later
     double left = 0, sold = 0, returned = 0, lost = 0; ///< `returned`: to the supplier
-    double slack = 0;                                  ///< the cents by which the shop may have rounded these
+    double revalued = 0; ///< the part of corrected invoices that the copies on the shelf do not bear
+    double slack = 0;    ///< the cents by which the shop may have rounded these
 };
 
 struct Title {
@@ -33,17 +43,42 @@ struct Title {
     bool is_out_of_print = false;
     bool is_untracked = false;                ///< nobody counts it
     std::vector<std::int64_t> paperwork = {}; ///< orders to the supplier, and deliveries below 0
+    std::vector<Delivery> deliveries = {};    ///< the oldest first
     Outlay outlay = {};
 
     double average() const {
         return shelf > 0 ? outlay.left / static_cast<double>(shelf) : static_cast<double>(outlay.price);
     }
 
-    void buy(std::int64_t copies, std::int64_t each) {
-        shelf += copies;
+    std::int64_t bought() const {
+        std::int64_t all = 0;
+        for (const Delivery& delivery : deliveries)
+            all += delivery.total;
+        return all;
+    }
+
+    void give_first_price(std::int64_t each) {
         outlay.price = each;
-        outlay.bought += copies * each;
-        outlay.left += static_cast<double>(copies * each);
+        outlay.first_value = shelf * each;
+        outlay.left = static_cast<double>(outlay.first_value);
+    }
+
+    void buy(const Delivery& delivery) {
+        deliveries.push_back(delivery);
+        shelf += delivery.copies;
+        if (delivery.total > 0) outlay.price = delivery.price();
+        outlay.left += static_cast<double>(delivery.total);
+    }
+
+    /// The position of the delivery that a return means if it names none: the newest one that has brought
+    /// enough copies at a price, or else the largest. There must be a delivery.
+    std::size_t usual_delivery(std::int64_t copies) const {
+        std::size_t largest = deliveries.size() - 1;
+        for (std::size_t i = deliveries.size(); i-- > 0;) {
+            if (deliveries[i].copies >= copies && deliveries[i].total > 0) return i;
+            if (deliveries[i].copies > deliveries[largest].copies) largest = i;
+        }
+        return largest;
     }
 
     /// Copies leave the building, each with that value, which goes to `account`. Below 0 they come from

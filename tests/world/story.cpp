@@ -29,6 +29,26 @@ std::string one_line(std::size_t title, std::int64_t copies) {
     return filled(R"([{"item": $, "quantity": $}])", title + 1, copies);
 }
 
+struct Note {
+    Delivery delivery;
+    std::string cost = {};         ///< the members that state it, after a comma
+    std::int64_t stated_price = 0; ///< of one copy
+};
+
+Note note_for(const Title& title, std::int64_t copies, Terms terms) {
+    const std::int64_t last = title.outlay.price;
+    if (terms == Terms::unstated) return {{copies, copies * last}};
+    if (terms == Terms::free)
+        return {{copies, 0}, filled(R"(, $: 0)", copies % 2 == 0 ? "purchase_price" : "purchase_total")};
+
+    std::int64_t price = (last * 7 + copies * 131) % 2000 + 1;
+    if (price == last) ++price;
+    if (terms == Terms::price)
+        return {{copies, copies * price}, filled(R"(, "purchase_price": $)", price), price};
+    const Delivery uneven{copies, copies * price + last % copies};
+    return {uneven, filled(R"(, "purchase_total": $)", uneven.total), uneven.price()};
+}
+
 } // namespace
 
 Story::Story(const Stage& stage)
@@ -46,7 +66,7 @@ Story::Story(const Stage& stage)
         accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
     open_counter();
     for (std::size_t item = 1; Title& title : reality_.titles) {
-        title.buy(std::exchange(title.shelf, 0), title.price * 3 / 5);
+        title.give_first_price(title.price * 3 / 5);
         send("PATCH", filled("/v1/books/$/supply", item++),
              filled(R"({"purchase_price": $})", title.outlay.price));
     }
@@ -61,6 +81,17 @@ Json Story::send(std::string_view method, const std::string& target, const std::
     // A customer who collects has given no address.
     return accepted(
         shop_.staff.repeating().new_key().send(method, target + "?confirm=incomplete-invoice", body));
+}
+
+Json Story::send_price(std::size_t title, std::int64_t price, std::string target, const std::string& body) {
+    if (price > reality_.titles[title].price) {
+        const Answer asked = shop_.staff.repeating().new_key().send("POST", target, body);
+        if (asked.status() != 409 ||
+            parse(asked.response.body).at("questions") != parse(R"(["purchase-price"])"))
+            throw Disagreement(body + " raises no question about its price: " + asked.response.body);
+        target += target.contains('?') ? ",purchase-price" : "?confirm=purchase-price";
+    }
+    return send("POST", target, body);
 }
 
 Json Story::post(const Customer& customer, const std::string& step, const std::string& body) {
@@ -82,19 +113,26 @@ bool Story::check() {
     inspector_.inspect_accounts();
     inspector_.inspect_supplies();
     inspector_.inspect_values();
+    inspector_.inspect_movements();
     return true;
 }
 
 // Shelves
 
-bool Story::deliver(std::size_t title, std::int64_t copies) {
-    const std::int64_t price = (reality_.titles[title].outlay.price * 7 + copies * 131) % 2000 + 1;
-    const Json booked =
-        send("POST", "/v1/book-batches?confirm=repeated-delivery",
-             filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $, "purchase_price": $}]})",
-                    title + 1, copies, price));
-    last_delivery_ = number_in(booked, "import");
-    reality_.titles[title].buy(copies, price);
+bool Story::deliver(std::size_t title, std::int64_t copies, Terms terms, bool scanned) {
+    const Note note = note_for(reality_.titles[title], copies, terms);
+    if (scanned) {
+        send_price(title, note.stated_price, "/v1/stock-changes",
+                   filled(R"({"delivery": true, "changes": [{"item": $, "delta": $)", title + 1, copies) +
+                       note.cost + "}]}");
+    } else {
+        const Json booked = send_price(
+            title, note.stated_price, "/v1/book-batches?confirm=repeated-delivery",
+            filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $)", title + 1, copies) +
+                note.cost + "}]}");
+        last_delivery_ = number_in(booked, "import");
+    }
+    reality_.titles[title].buy(note.delivery);
     reality_.titles[title].paperwork.push_back(-copies);
     return check();
 }
@@ -105,16 +143,31 @@ bool Story::order_from_supplier(std::size_t title, std::int64_t copies) {
     return check();
 }
 
-bool Story::return_to_supplier(std::size_t title, std::int64_t copies) {
-    const std::string body = R"({"lines": )" + one_line(title, copies) + "}";
+bool Story::return_to_supplier(std::size_t title, std::int64_t copies, std::size_t delivery) {
     Title& book = reality_.titles[title];
+    const std::vector<std::int64_t> numbers = inspector_.inspect_deliveries(title);
+    std::string line = filled(R"("item": $, "quantity": $)", title + 1, copies);
+    std::int64_t credited = 0;
+    auto each = static_cast<double>(book.outlay.price);
+    if (!numbers.empty()) {
+        const std::size_t age = delivery > 0 ? delivery % numbers.size()
+                                             : book.deliveries.size() - 1 - book.usual_delivery(copies);
+        credited = numbers.at(age);
+        each = book.deliveries[book.deliveries.size() - 1 - age].each();
+        if (delivery > 0) line += filled(R"(, "delivery": $)", credited);
+    }
+    const std::string body = R"({"lines": [{)" + line + "}]}";
     if (copies > reality_.on_sale[title]) {
         if (shop_.staff.post("/v1/supplier-returns", body).status() != 409)
             throw Disagreement("copies went back to the supplier that were not free");
         return check();
     }
-    inspector_.compare("credit", number_in(send("POST", "/v1/supplier-returns", body), "credit"),
-                       copies * book.outlay.price);
+    const Json slip = send("POST", "/v1/supplier-returns", body);
+    const Json listed = accepted(shop_.staff.repeating().get("/v1/supplier-returns"));
+    inspector_.compare("credited delivery", number_in(slip.at("lines").at(0), "delivery"), credited);
+    inspector_.compare("credit", number_in(slip, "credit"), static_cast<double>(copies) * each, 0.5);
+    inspector_.compare("listed credit", number_in(listed.at("supplier_returns").at(0), "credit"),
+                       number_in(slip, "credit"));
     book.hand_out(copies, book.average(), &Outlay::returned);
     return check();
 }
@@ -492,8 +545,8 @@ bool Story::split_payment(std::size_t who, std::int64_t first) {
     return take_back([] { return true; }, enter_again);
 }
 
-bool Story::mistaken_delivery(std::size_t title, std::int64_t copies) {
-    return take_back([&] { return deliver(title, copies); },
+bool Story::mistaken_delivery(std::size_t title, std::int64_t copies, Terms terms) {
+    return take_back([&] { return deliver(title, copies, terms); },
                      [&] {
                          send("POST", filled("/v1/imports/$/undo", last_delivery_), "{}");
                          return true;
@@ -552,29 +605,37 @@ bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool fu
     return check();
 }
 
-bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real,
-                             const Event& meanwhile) {
+bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real, const Event& meanwhile,
+                             Terms corrected) {
     const Title before = reality_.titles[title];
-    deliver(title, read);
+    deliver(title, read, corrected == Terms::total ? Terms::total : Terms::price);
     const std::size_t note = reality_.titles[title].paperwork.size() - 1;
     meanwhile();
     Title& book = reality_.titles[title];
     real = std::max(real, read - book.shelf + book.reserved); // a copy that has left has existed
-    send(
-        "POST", "/v1/book-batches",
-        filled(
-            R"({"purpose": "delivery", "replaces": $, "replaced_entries": 1, "books": [{"id": $, "stock": $}], )"
-            R"("matches": [{"row": 0, "item": $, "booked": $}]})",
-            last_delivery_, title + 1, real, title + 1, read));
-    book.buy(real - read, book.outlay.price);
-    // No copy becomes worth less than the cheapest that could be on the shelf, and an empty shelf has no
-    // value.
-    const auto price = static_cast<double>(book.outlay.price);
+    const Note right = note_for(book, real, corrected);
+    send_price(title, right.stated_price, "/v1/book-batches",
+               filled(R"({"purpose": "delivery", "replaces": $, "replaced_entries": 1, )"
+                      R"("matches": [{"row": 0, "item": $, "booked": $}], "books": [{"id": $, "stock": $)",
+                      last_delivery_, title + 1, read, title + 1, real) +
+                   right.cost + "}]}");
+    const Delivery wrong = book.deliveries.back();
+    book.deliveries.pop_back();
+    book.shelf -= read;
+    book.outlay.left -= static_cast<double>(wrong.total);
+    book.buy(right.delivery);
+
+    // The new price holds only for copies that can still be on the shelf. No copy becomes worth less than
+    // the cheapest that could be there, and an empty shelf has no value.
+    const double price = right.delivery.each();
+    const double gone =
+        static_cast<double>(std::max<std::int64_t>(real - book.shelf, 0)) * (price - wrong.each());
     const double least =
         static_cast<double>(book.shelf) * (before.shelf > 0 ? std::min(before.average(), price) : price);
-    const double left = book.shelf > 0 ? std::max(book.outlay.left, least) : 0;
-    book.outlay.lost += std::exchange(book.outlay.left, left) - left;
-    book.outlay.slack += 0.5 + before.outlay.slack * static_cast<double>(book.shelf);
+    const double left = book.shelf > 0 ? std::max(book.outlay.left - gone, least) : 0;
+    book.outlay.revalued += left - std::exchange(book.outlay.left, left);
+    book.outlay.slack +=
+        (corrected == Terms::total ? 2 : 0.5) + before.outlay.slack * static_cast<double>(book.shelf);
     book.paperwork[note] = -real;
     reality_.forget_completions();
     return check();

@@ -39,6 +39,9 @@ struct Sale {
 /// What becomes of the price of returned copies.
 enum class Money { refunded, in_two_steps, owed, kept };
 
+/// How a supplier's note gives the cost of its copies.
+enum class Terms { price, total, free, unstated };
+
 /// An event returns false, and does nothing, if it cannot happen now. It throws Disagreement. `who` and
 /// `title` are positions in Reality, and `which` names a Customer::pile().
 class Story {
@@ -52,13 +55,15 @@ public:
     void end() { inspector_.inspect_history(); }
 
     // Shelves
-    bool deliver(std::size_t title, std::int64_t copies);
+    /// Only a delivery that is not `scanned` can be corrected or undone.
+    bool deliver(std::size_t title, std::int64_t copies, Terms terms = Terms::price, bool scanned = false);
     bool lose(std::size_t title, std::int64_t copies, bool by_count);
     bool reserve(std::size_t title);
     bool go_out_of_print(std::size_t title);
     bool pass_month();
     bool order_from_supplier(std::size_t title, std::int64_t copies);
-    bool return_to_supplier(std::size_t title, std::int64_t copies);
+    /// Any `delivery` above 0 names one of the title's deliveries.
+    bool return_to_supplier(std::size_t title, std::int64_t copies, std::size_t delivery = 0);
 
     // The counter: counter.cpp. The shop must refuse a sale without copies, and a void after a count.
     bool sell(const Sale& sale);
@@ -95,18 +100,22 @@ public:
     /// After an owed return, enters the last payment again in three parts. `first` 0: that part is the
     /// balance.
     bool split_payment(std::size_t who, std::int64_t first);
-    bool mistaken_delivery(std::size_t title, std::int64_t copies);
+    bool mistaken_delivery(std::size_t title, std::int64_t copies, Terms terms = Terms::price);
     // Mistakes that are noticed only after another event.
     bool cancel_wrong_order(std::size_t who, const Event& meanwhile);
     bool ship_wrong_order(std::size_t who, const Event& meanwhile);
     bool count_after_wrong_shipment(std::size_t who);
     /// A cancellation without restocking, and then a delta: for the same copies, or for `further` ones.
     bool restock_after_wrong_loss(std::size_t who, std::size_t title, bool further);
-    bool misread_delivery(std::size_t title, std::int64_t read, std::int64_t real, const Event& meanwhile);
+    /// `corrected`: the terms of the right note. If it states a cost, the first one was misread, too.
+    bool misread_delivery(std::size_t title, std::int64_t read, std::int64_t real, const Event& meanwhile,
+                          Terms corrected = Terms::unstated);
 
 private:
     Json send(std::string_view method, const std::string& target, const std::string& body);
     Json post(const Customer& customer, const std::string& step, const std::string& body = "{}");
+    /// The shop must ask first if `price` is above the title's selling price, and only then.
+    Json send_price(std::size_t title, std::int64_t price, std::string target, const std::string& body);
     void open_counter();
     /// Compares the lines of a sale with its scans, and gives the customer their piles.
     void read_receipt(Customer& customer, const Sale& sale, const Json& order);

@@ -55,6 +55,34 @@ TEST_CASE("a delivery is corrected after some of its copies have left", "[world]
     CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
 }
 
+TEST_CASE("a corrected price revalues the copies that have left", "[world]") {
+    check_story([](Story& story) {
+        story.order({0, 0, 4});
+        story.misread_delivery(novel, 10, 10, [&] { return story.ship(0); }, Terms::price);
+        CHECK(story.reality().titles[novel].outlay.revalued != 0);
+    });
+}
+
+TEST_CASE("a supplier credits the delivery that the copies came with", "[world]") {
+    check_story([](Story& story) {
+        story.deliver(novel, 30, Terms::total);
+        story.deliver(novel, 1);
+        story.deliver(novel, 25, Terms::free);
+        story.pass_month();
+        REQUIRE(story.reality().titles[novel].usual_delivery(20) == 0);
+        story.return_to_supplier(novel, 20);
+        for (const std::size_t delivery : {1u, 2u, 3u})
+            story.return_to_supplier(novel, 1, delivery);
+    });
+}
+
+TEST_CASE("a shipment that is undone after a count has sold nothing", "[world]") {
+    check_story([](Story& story) {
+        story.order({2, 0, 0});
+        REQUIRE(story.count_after_wrong_shipment(0));
+    });
+}
+
 TEST_CASE("returned copies take their part of a discount along", "[world]") {
     check_story([](Story& story) {
         story.order({30, 0, 0});
@@ -246,6 +274,8 @@ private:
         const Copies cart{between(0, 5), between(0, 2), between(0, 3)};
         const bool heads = one_in(2), by_card = one_in(2);
         const std::size_t pile = random_.below(12);
+        constexpr std::array all_terms{Terms::price, Terms::total, Terms::free, Terms::unstated};
+        const Terms terms = all_terms[random_.below(all_terms.size())];
         const auto sales = std::ranges::count(story.reality().customers, true, &Customer::is_at_counter);
         const auto orders = std::ssize(story.reality().customers) - sales;
         const Sale at_counter = sale(story.reality(), !one_in(4));
@@ -290,8 +320,9 @@ private:
              {"void", 2, event(&Story::void_sale, who)},
              {"tax class", 4, event(&Story::correct_tax_class, who, pile)},
              {"order to the supplier", 6, reorder},
-             {"return to the supplier", 6, event(&Story::return_to_supplier, title, some)},
-             {"delivery", 4, event(&Story::deliver, title, some)},
+             {"return to the supplier", 8, event(&Story::return_to_supplier, title, some, 0u)},
+             {"return of a named delivery", 8, event(&Story::return_to_supplier, title, few, pile + 1)},
+             {"delivery", 3, event(&Story::deliver, title, some, terms, heads)},
              {"damage", 8, event(&Story::lose, title, few, false)},
              {"count", 8, event(&Story::lose, title, some / 2, true)},
              {"reservation", 10, event(&Story::reserve, title)},
@@ -306,8 +337,8 @@ private:
              {"dashboard", 2, event(&Story::refund_in_dashboard, who)},
              {"mistaken transfer", 10, event(&Story::mistaken_transfer, who, cents * some * some)},
              {"split payment", 1, event(&Story::split_payment, who, heads ? 0 : cents * some)},
-             {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some)},
-             {"misread delivery", 10, event(&Story::misread_delivery, title, some, few, meanwhile)},
+             {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some, terms)},
+             {"misread delivery", 6, event(&Story::misread_delivery, title, some, few, meanwhile, terms)},
              {"wrong order shipped", 3,
               event(&Story::ship_wrong_order, who,
                     heads ? event(&Story::pay, who) : event(&Story::lose, title, some, false))},
