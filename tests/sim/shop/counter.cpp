@@ -83,6 +83,9 @@ private:
         if (percent < 67) return serve_web_order();
         if (percent < 70) return give_deposit_back();
         if (percent < 75) return return_copies();
+        // These wait for level 15, so half of the clerks go on without them during an upgrade.
+        if (percent >= 94 && (!context_.scenario.upgrade || number_ % 2 == 1))
+            return percent < 97 ? trade_with_supplier() : import_cards();
         return percent < 85 ? reorder() : receive_copies();
     }
 
@@ -569,6 +572,40 @@ private:
         shows(late, 409, short_of_money);
     }
 
+    /// Brings two cards over from a former system. Only an update of an unused card moves money again.
+    awaitable<void> import_cards() {
+        const std::uint64_t serial = keys_;
+        const auto send_batch = [&](std::int64_t first, std::int64_t second, bool update) {
+            json::object batch = members(
+                R"({"gift_cards":[{"code":"FORMER$X$A","balance":$},{"code":"FORMER$X$B","balance":$}]})",
+                number_, serial, first, number_, serial, second);
+            batch["update"] = update;
+            return change("/v1/gift-card-batches", std::move(batch));
+        };
+        const auto results = [](const char* first, const char* second) {
+            return json::object{{"/results/0/result", first}, {"/results/1/result", second}};
+        };
+        const SentChange added = co_await send_batch(300, 200, false);
+        if (!shows(added, 200, results("added", "added"))) co_return;
+        note_money(0, 500);
+        const std::string path =
+            "/v1/gift-cards/" + json::serialize(added.answer.at("results").at(0).at("card"));
+        co_await find_elsewhere(path, members(R"({"/balance":300})"));
+
+        const std::int64_t balance = random_number(150, 250);
+        const SentChange repeated = co_await send_batch(300, balance, false);
+        shows(repeated, 200, results("same", balance == 200 ? "same" : "differs"));
+        const SentChange paid =
+            co_await change_at_till(path + "/movements", members(R"({"amount":-100,"method":"cash"})"));
+        if (shows(paid, 201)) note_money(-100, -100);
+        const SentChange updated = co_await send_batch(400, balance, true);
+        shows(updated, 200, results("used", balance == 200 ? "same" : "updated"));
+        note_money(0, balance - 200);
+        const SentChange again = co_await send_batch(300, balance, true);
+        shows(again, 200, results("same", "same"));
+        co_await find_elsewhere(path, members(R"({"/balance":200})"));
+    }
+
     awaitable<void> release_cards() {
         const SentChange released = co_await change("/v1/gift-card-releases", members("{}"));
         if (shows(released, 204))
@@ -630,6 +667,9 @@ private:
             body["changes"].at(0).as_object()["purchase_price"] = purchase_price(item_);
             has_price_ = true;
         }
+        if (has_price_ &&
+            (body.contains("delivery") || body["changes"].at(0).as_object().contains("purchase_price")))
+            till_.bought += copies * purchase_price(item_);
         till_.stock[item_] += copies;
         const SentChange booked = co_await change("/v1/stock-changes", std::move(body));
         shows(booked, 200, members(R"({"/books/0/stock":$})", till_.stock[item_]));
@@ -656,23 +696,84 @@ private:
         co_await find_elsewhere(book_path(), members(R"({"/stock":$})", till_.stock[item_]));
     }
 
+    /// A new book comes with a line total, as a free copy and perhaps at a price above its own. All of its
+    /// copies go back, each at the price of its delivery.
+    awaitable<void> trade_with_supplier() {
+        const SentChange added = co_await change(
+            "/v1/books",
+            members(R"({"title":"Remainder $-$","topic":"goods","cost":500,"stock":0})", number_, keys_));
+        if (!shows(added, 201)) co_return;
+        const auto item = added.answer.at("id").to_number<std::uint64_t>();
+        const std::string path = "/v1/books/" + to_string(item);
+
+        const std::int64_t total = random_number(300, 1'400), third = (total + 1) / 3;
+        co_await deliver(members(R"({"item":$,"delta":3,"purchase_total":$})", item, total), total);
+        const SentChange listed = co_await read(path + "/deliveries");
+        if (!shows(listed, 200, members(R"({"/deliveries/0/total":$,"/deliveries/1":null})", total)))
+            co_return;
+        const std::int64_t first = listed.answer.at("deliveries").at(0).at("delivery").as_int64();
+        co_await send_back(members(R"({"item":$,"quantity":1,"delivery":$})", item, first), third);
+
+        co_await deliver(members(R"({"item":$,"delta":1,"purchase_price":0})", item), 0);
+        const SentChange doubtful{
+            .body = members(R"({"changes":[{"item":$,"delta":1,"purchase_price":501}]})", item),
+            .key = new_key()};
+        const SentChange asked = co_await send(request_with_key("/v1/stock-changes", doubtful));
+        shows(asked, 409, members(R"({"/questions":["purchase-price"]})"));
+        co_await find_elsewhere(path + "/supply", members(R"({"/purchase_price":$})", third));
+        const bool confirms = one_in(context_.random, 2);
+        if (confirms) co_await deliver(doubtful.body.at("changes").at(0).as_object(), 501, true);
+
+        // Without a name, a return means the newest delivery that has brought enough copies at a price.
+        const std::int64_t last_credit = confirms ? 501 : third;
+        co_await send_back(members(R"({"item":$,"quantity":1})", item), last_credit);
+        if (confirms)
+            co_await send_back(members(R"({"item":$,"quantity":1,"delivery":$})", item, first), third);
+        co_await send_back(members(R"({"item":$,"quantity":2})", item), (2 * total + 1) / 3);
+        co_await find_elsewhere(path, members(R"({"/stock":0})"));
+    }
+
+    awaitable<void> deliver(json::object line, std::int64_t invoice, bool confirms = false) {
+        json::object body = members(R"({"delivery":true,"changes":[]})");
+        body["changes"].as_array().emplace_back(std::move(line));
+        const SentChange booked =
+            co_await change("/v1/stock-changes", std::move(body), http::Verb::post, confirms);
+        if (shows(booked, 200)) till_.bought += invoice;
+    }
+
+    awaitable<void> send_back(json::object line, std::int64_t credit) {
+        json::object body = members(R"({"supplier":"Depot","lines":[]})");
+        body["lines"].as_array().emplace_back(std::move(line));
+        const SentChange sent = co_await change("/v1/supplier-returns", std::move(body));
+        shows(sent, 201, members(R"({"/credit":$})", credit));
+    }
+
     /// An order that has lapsed is not in the clerks' notes.
     awaitable<void> check_value() {
         if (context_.seen.may_forget() || context_.seen.clocks_jump) co_return;
         const SentChange report = co_await read("/v1/reports/stock");
         if (!shows(report, 200)) co_return;
         std::map<std::uint64_t, std::int64_t> copies;
+        std::int64_t closing = 0;
         for (const json::value& row : report.answer.at("rows").as_array()) {
             const auto item = row.at("item").to_number<std::uint64_t>();
             copies[item] = row.at("copies").as_int64();
-            if (const json::value* value = row.as_object().if_contains("value"))
+            if (const json::value* value = row.as_object().if_contains("value")) {
                 expect(*value == copies[item] * purchase_price(item),
                        "a wrong value: " + json::serialize(row));
+                closing += value->as_int64();
+            }
         }
         for (const auto& [item, stock] : till_.stock)
             expect(copies[item] == stock, "the report of the stock has " + to_string(copies[item]) +
                                               " copies of item " + to_string(item) + ", not " +
                                               to_string(stock));
+
+        http::Request wanted = make_request(http::Verb::get, "/v1/reports/stock-movements");
+        wanted.query.emplace_back("from", "2026-01-01");
+        wanted.query.emplace_back("to", "2026-12-31");
+        const SentChange movements = co_await send(std::move(wanted));
+        shows(movements, 200, members(R"({"/opening":0,"/bought":$,"/closing":$})", till_.bought, closing));
     }
 
     // ---- Requests ----
@@ -725,12 +826,15 @@ private:
         co_await find_elsewhere(std::move(path), std::move(wanted));
     }
 
+    std::string new_key() { return "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_); }
+
     http::Request request_with_key(std::string path, const SentChange& sent,
                                    http::Verb verb = http::Verb::post) const {
         http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
         keyed.headers.emplace_back("Idempotency-Key", sent.key);
         if (sent.confirms)
-            keyed.query.emplace_back("confirm", "restored-card,incomplete-invoice,large-amount");
+            keyed.query.emplace_back("confirm",
+                                     "restored-card,incomplete-invoice,large-amount,purchase-price");
         if (!till_name_.empty()) keyed.headers.emplace_back("Bookstore-Till", till_name_);
         return keyed;
     }
@@ -738,9 +842,7 @@ private:
     /// Says yes when the shop asks about an invoice, or after a recovery about a card or a drawer.
     awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post,
                                  bool confirms = false) {
-        const SentChange wanted{.body = std::move(body),
-                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_),
-                                .confirms = confirms};
+        const SentChange wanted{.body = std::move(body), .key = new_key(), .confirms = confirms};
         SentChange sent = co_await send(request_with_key(path, wanted, verb));
         sent.body = wanted.body;
         sent.key = wanted.key;

@@ -161,6 +161,7 @@ struct Observations {
     struct Till {
         std::map<std::uint64_t, std::int64_t> stock;  ///< by id
         std::map<std::string, std::int64_t> accounts; ///< of the ledger
+        std::int64_t bought = 0;                      ///< the sum of the suppliers' invoices
     };
 
     /// Entries may be lost that readers have seen: neither group has had all of them.

@@ -84,6 +84,7 @@ Stats shops_with_counter() {
                                 "POST /v1/order-payments",
                                 "POST /v1/gift-cards/{card}/movements",
                                 "POST /v1/gift-card-releases",
+                                "POST /v1/gift-card-batches",
                                 "PATCH /v1/books/{id}/supply"};
         return total.upgraded == 0 || std::ranges::any_of(routes, lacks_route) ||
                std::ranges::any_of(counter_steps,
