@@ -15,9 +15,10 @@ export function set_filter(changed: Record<string, string>, page: Record<string,
 export const filter_in = (query: URLSearchParams, ...names: string[]): Record<string, string> =>
     Object.fromEntries([...query].filter(([name, value]) => value && names.includes(name)));
 
-/** A drop-down list that sets the URL parameter `name`. The first option must have an empty value. */
-export function Filter({name, label, options}: {name: string; label: string; options: string[][]}): JSX.Element {
-    const id = useId(), value = route.use().get(name) ?? '';
+/** A drop-down list that sets the URL parameter `name`. `shown` is the chosen option; by default it is that parameter,
+ *  and then the first option must have an empty value. */
+export function Filter({name, label, options, shown}: {name: string; label: string; options: string[][]; shown?: string}): JSX.Element {
+    const id = useId(), given = route.use().get(name), value = shown ?? given ?? '';
     const all = options.some(([one]) => one === value) ? options : [...options, [value, value]];
     return (
         <div class="labelled">
@@ -34,7 +35,11 @@ export const useSuppliers = (): string[] => useAnswer<{suppliers: string[]}>('v1
 
 const all_or = (names: string[] = []): string[][] => [['', t.filters.all], ...names.map(name => [name, name])];
 
-export const SupplierFilter = (): JSX.Element => <Filter name="supplier" label={t.fields.supplier} options={all_or(useSuppliers())} />;
+/** Capitals do not make another supplier, so the spelling in the URL chooses the listed one. */
+export function SupplierFilter(): JSX.Element {
+    const names = useSuppliers(), chosen = route.use().get('supplier')?.toLowerCase();
+    return <Filter name="supplier" label={t.fields.supplier} options={all_or(names)} shown={names.find(name => name.toLowerCase() === chosen)} />;
+}
 
 export const TopicFilter = (): JSX.Element =>
     <Filter name="topic" label={t.fields.topic} options={all_or(useAnswer<{topics: string[]}>('v1/topics?limit=1000').value?.topics)} />;

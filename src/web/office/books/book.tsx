@@ -7,10 +7,11 @@ import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {DraftId, begin_with_isbn, change_draft, change_stock, discard, edited_fields, give_up, read_book, save, set_listed, set_report, type_into, useDraft} from './drafts';
 import {FieldName, Texts, is_day, shown_value, text_of} from '../base/fields';
-import {ImageButtons} from './images';
+import {ImageButtons, after_uploads, useIsUploading} from './images';
 import {detail_names, look_up, useLookups} from '../scanning/lookups';
 import {Movements} from './movements';
 import {LookupNews} from '../scanning/new_books';
+import {scan_lists} from '../scanning/scans';
 import {count_text, parse_copies, parse_isbn} from '../base/numbers';
 import {Confirm} from '../base/order_parts';
 import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from '../base/parts';
@@ -76,7 +77,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base ?? book, name);
     const shop = useShop(), classes = shop?.checkout?.tax_classes ?? [];
     const is_class_unknown = classes.length > 0 && !['', ...classes].some(known => known.toLowerCase() === text('tax_class').trim().toLowerCase());
-    const is_edited = edited_fields(draft).length > 0;
+    const is_uploading = useIsUploading(), is_edited = is_uploading || edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
     // Offer no choice for a book's first purchase price: it always revalues the copies in stock.
@@ -112,7 +113,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
             data-scanner={name === 'isbn' && is_new ? '' : undefined} data-code={name === 'isbn' || name === 'sku' ? '' : undefined} />
     );
     return (
-        <form class="stack book-form" onSubmit={event => { event.preventDefault(); void save(id); }}>
+        <form class="stack book-form" onSubmit={event => { event.preventDefault(); after_uploads(() => void save(id)); }}>
             <Card>
                 {is_new && field('isbn')}
                 {completion}
@@ -160,10 +161,10 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
             </Card>
             <TopicList />
             <div class={is_edited || report.action === 'save' ? 'save-bar floating' : 'save-bar'}>
-                <SaveReport id={id} />
+                {!is_uploading && <SaveReport id={id} />}
                 <div class="buttons">
-                    {is_edited && <span class="soft">{t.unsaved}</span>}
-                    {is_edited && <button type="button" class="button" disabled={Boolean(draft.sent)} onClick={() => discard(id)}>{t.discard}</button>}
+                    {is_edited && <span class="soft">{is_uploading ? t.images.save_waits : t.unsaved}</span>}
+                    {is_edited && <button type="button" class="button" disabled={locked || is_uploading} onClick={() => discard(id)}>{t.discard}</button>}
                     <button class="button main" aria-disabled={Boolean(draft.sent) || !is_edited}>
                         {draft.sent?.action === 'save' ? t.saving : id === 'new' ? t.add_book : t.save}
                     </button>
@@ -256,16 +257,25 @@ export function BookPage({id}: {id: number}) {
     );
 }
 
+/** Gives the book's line in Goods in the form's purchase price. Otherwise the discount for all lines would replace that price. */
+function price_delivered_line({isbn = '', sku = '', purchase_price = ''}: Texts) {
+    const line = scan_lists.delivery.lines.find(({code}) => code && [parse_isbn(isbn), sku.trim()].includes(code));
+    if (line && purchase_price.trim()) scan_lists.delivery.edit(line.id, {price: purchase_price, discount: undefined, total: undefined});
+}
+
 /** `from`: the query of the page on which the ISBN was scanned. That page deals with the copies, so the form asks for none. */
 export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) {
-    const {report} = useDraft('new');
+    const {draft, report} = useDraft('new');
     const [earlier] = useState(report); // of a book that was added while another page was shown
     useLayoutEffect(() => {
         if (isbn) begin_with_isbn(isbn);
         else focus_scanner();
         if (from) type_into('new', undefined, 'stock', '');
+        const supplier = from === 'delivery' && scan_lists.delivery.state.value.form?.['supplier'];
+        if (supplier && !draft.typed.supplier) type_into('new', undefined, 'supplier', supplier);
         set_report('new', {});
     }, []);
+    useEffect(() => { if (from === 'delivery' && draft.sent) price_delivered_line(draft.typed); }, [draft.sent]);
     useEffect(() => {
         if (report === earlier || !report.done || !report.book) return;
         set_report('new', {});

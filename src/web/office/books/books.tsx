@@ -6,6 +6,7 @@ import {read_list, useList} from '../../common/list';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
+import {books_with_sku} from '../scanning/codes';
 import {Filter, SupplierFilter, TopicFilter, filter_in, set_filter} from '../base/filters';
 import {count_text, parse_isbn} from '../base/numbers';
 import {BookName, Explained, HiddenCovers, More, PageHead} from '../base/parts';
@@ -16,11 +17,16 @@ const page_books = 50;
 const search_pause_ms = 150;
 const usual_stock_limit = 2;
 
-/** A look-up by ISBN finds unlisted books, too. It takes no other parameter. */
+/** A look-up by ISBN or SKU finds unlisted books and goods, too. It takes no other parameter. */
 function useBooks(filter: Record<string, string>) {
-    return useList<Book>('books', page_books, filter, async (path, options) => filter['isbn']
-        ? {items: (await staff_request<{books: Book[]}>(`v1/books?isbn=${filter['isbn']}`, options)).books, has_more: false}
-        : read_list('books', path, options, staff_request));
+    return useList<Book>('books', page_books, filter, async (path, options) => {
+        const [with_sku, found] = await Promise.all([
+            books_with_sku(filter['q'] ?? '', options),
+            filter['isbn'] ? staff_request<{books: Book[]}>(`v1/books?isbn=${filter['isbn']}`, options).then(({books}) => ({items: books, has_more: false}))
+                : read_list<Book>('books', path, options, staff_request),
+        ]);
+        return {...found, items: [...with_sku, ...found.items.filter(({id}) => id !== with_sku[0]?.id)]};
+    });
 }
 
 function BookTable({filter, empty}: {filter: Record<string, string>; empty: ComponentChildren}) {
@@ -106,7 +112,7 @@ export function BooksPage({query}: {query: URLSearchParams}) {
                         <Filter name="sort" label={t.filters.sort} options={[['', words ? t.filters.relevance : sorts.title], ...Object.entries(sorts).filter(([name]) => name !== usual_sort)]} />
                     </div>
                 </div>
-                <BookTable filter={isbn ? {isbn} : asked} empty={empty} />
+                <BookTable filter={isbn ? {isbn, q: words} : asked} empty={empty} />
             </section>
         </>
     );

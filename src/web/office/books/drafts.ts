@@ -5,7 +5,7 @@ import {FieldName, Texts, field_names, parse_field, text_of} from '../base/field
 import {parse_copies} from '../base/numbers';
 import {Change, Key, make, new_key, persist, personal, staff_request} from '../base/session';
 import {t} from '../base/texts';
-import {allows_free} from '../base/questions';
+import {allows_free, confirmed, questions_of} from '../base/questions';
 import {Options} from '../../common/request';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../base/waiting';
 
@@ -140,9 +140,14 @@ async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<
     const outcome = await make<Book & Served & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
     const answered = outcome.problem ? undefined : outcome.answer, item = id === 'new' ? answered?.id : id;
     const book = item === undefined ? undefined : await persist(() => read_book(item)).catch(() => undefined);
+    const is_asked = questions_of(outcome.problem).length > 0, agreed = is_asked && await confirmed(sent, outcome.problem!);
     followed.delete(key);
     // Another tab has had the answer, so the draft may be a later one.
     if (draft_of(id).key?.key !== key) return set_report(id, {action, book, done: !outcome.problem, problem: outcome.problem?.status === 412 ? undefined : outcome.problem});
+    if (is_asked) {
+        change_draft(id, {sent: undefined, key: undefined});
+        return agreed ? send(id, action, agreed) : set_report(id, {book});
+    }
     const ended = {sent: undefined, key: outcome.problem && outcome.open_key};
     if (!outcome.problem) {
         remember_put_aside(outcome.answer, key);

@@ -67,13 +67,26 @@ function take_files(field: HTMLInputElement): File[] {
     return files;
 }
 
+/** The forms' pictures that are under way. Each promise tells whether its form has got the picture. */
+const under_way = signal<Promise<boolean>[]>([]);
+export const useIsUploading = (): boolean => under_way.use().length > 0;
+
+/** Calls `save` once the chosen pictures are in their forms, also if another page is shown by then. Does not call it if an upload fails. */
+export function after_uploads(save: () => void): void {
+    if (under_way.value.length === 0) save();
+    else void Promise.all(under_way.value).then(arrived => { if (arrived.every(Boolean)) save(); });
+}
+
 /** `change` gets the address of the uploaded picture, or "" from the button that removes the `present` one. */
 export function ImageButtons({kind, present, locked, change}: {kind: Kind; present?: string; locked?: boolean; change: (url: string) => void}) {
     const [{is_sent, mistake}, setState] = useState<{is_sent?: boolean; mistake?: string}>({});
     const choose = ([file]: File[]) => {
         if (!file) return;
         setState({is_sent: true});
-        upload_image(file, kind).then(url => { setState({}); change(url); }, failure => setState({mistake: sentence_for(failure)}));
+        const arrival: Promise<boolean> = upload_image(file, kind)
+            .then(url => { setState({}); change(url); return true; }, failure => { setState({mistake: sentence_for(failure)}); return false; })
+            .finally(() => { under_way.value = under_way.value.filter(one => one !== arrival); });
+        under_way.value = [...under_way.value, arrival];
     };
     const button = (label: string, capture?: 'environment') => (
         <label class={`button compact file ${capture ? 'camera' : kind + '-file'}`}>
@@ -95,7 +108,7 @@ interface Batch { total: number; saved: number; skipped: {name: string; why: str
 /** Continues while another page of the back office is shown. */
 const batch = signal<Batch>({total: 0, saved: 0, skipped: []});
 const is_running = ({total, saved, skipped}: Batch): boolean => saved + skipped.length < total;
-addEventListener('beforeunload', event => { if (is_running(batch.value)) event.preventDefault(); });
+addEventListener('beforeunload', event => { if (is_running(batch.value) || under_way.value.length > 0) event.preventDefault(); });
 
 /** All variants with the ISBN get the cover. */
 async function save_cover(file: File, replaces: boolean): Promise<void> {

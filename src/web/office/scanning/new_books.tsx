@@ -6,10 +6,11 @@ import {Cover} from '../../common/cover';
 import {link} from '../../common/route';
 import {signal} from '../../common/signal';
 import {parse_field} from '../base/fields';
+import {begin_with_isbn, type_into} from '../books/drafts';
 import {Lookup, details_of, look_up, repeat_failed_lookups, useLookups} from './lookups';
-import {parse_isbn} from '../base/numbers';
+import {parse_isbn, parse_price} from '../base/numbers';
 import {Explained, Field, TopicList, focus_scanner} from '../base/parts';
-import {Line, ScanList, books_by_id} from './scans';
+import {Line, ScanList, books_by_id, scan_lists} from './scans';
 import {make_unstored, persist, personal} from '../base/session';
 import {allows_free} from '../base/questions';
 import {t} from '../base/texts';
@@ -29,6 +30,20 @@ export function usePricedLines(list: ScanList): Line[] {
     useLookups();
     typed.use();
     return named_lines(list).filter(has_price);
+}
+
+/** Returns a function that gives the selling price that is typed for an ISBN. */
+export function useTypedCosts(): (isbn: string) => number | undefined {
+    const texts = typed.use();
+    return isbn => parse_price(texts[isbn] ?? '');
+}
+
+/** Gives the form of a new book the texts that are typed for it in the list. */
+function fill_form(isbn: string, from: string): void {
+    const {lines = [], form = {}} = from === 'delivery' ? scan_lists.delivery.state.value : {};
+    const texts = {cost: typed.value[isbn], topic: typed.value['topic'], supplier: form['supplier'], purchase_price: lines.find(line => line.code === isbn)?.price};
+    begin_with_isbn(isbn);
+    for (const [name, text] of Object.entries(texts)) if (text) type_into('new', undefined, name as keyof typeof texts, text);
 }
 
 function forget(name: string): void {
@@ -65,7 +80,7 @@ export async function add_new_books(list: ScanList): Promise<boolean> {
         return false;
     }
     let problem: Problem | undefined;
-    for (const {code, cost} of priced) problem ??= await add_book(list, code, {topic: topic.value, cost: cost.value});
+    for (const {code, cost} of priced) problem ??= await add_book(list, code, {topic: topic.value, cost: cost.value, supplier: list.state.value.form?.['supplier']?.trim() || undefined});
     if (!list.lines.some(is_new)) forget('topic');
     adding.value = {problem};
     return !problem;
@@ -104,7 +119,7 @@ export function NewBook({isbn, from}: {isbn: string; from: string}): JSX.Element
                 <Field name={`price-${isbn}`} label={t.fields.cost} inputMode="decimal" value={price} locked={is_sent} onKeyDown={next_price}
                     problem={was_tried && price.trim() ? parse_field('cost', price).problem : undefined} change={text => { typed.value = {...typed.value, [isbn]: text}; }} />
             )}
-            <p><a class={title ? 'small' : 'button'} href={link({new: '', isbn, from})}>{title ? words.edit : t.add_this}</a></p>
+            <p><a class={title ? 'small' : 'button'} href={link({new: '', isbn, from})} onClick={() => fill_form(isbn, from)}>{title ? words.edit : t.add_this}</a></p>
         </div>
     );
 }

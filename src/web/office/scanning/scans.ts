@@ -7,6 +7,7 @@ import {after_success} from '../base/actions';
 import {books_with_sku, is_special_copy, readings_of} from './codes';
 import {FoundCard, find_card} from '../base/gift_cards';
 import {parse_isbn, parse_percent, parse_price} from '../base/numbers';
+import {ask, questions_of, sentences_of} from '../base/questions';
 import {Change, Key, make, new_key, persist, personal, staff_request} from '../base/session';
 import {t} from '../base/texts';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../base/waiting';
@@ -21,6 +22,8 @@ export interface Line {
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
     price?: string; ///< of one copy, as typed; in a delivery, its purchase price
     discount?: string; ///< as typed
+    total?: string; ///< in a delivery, the purchase price of all copies, as typed
+    delivery?: number; ///< in a return, the delivery that the staff has chosen
     version?: number; ///< of the book, when its count began
     at?: number;    ///< the time of the first scan
     books?: Book[]; ///< those with this code; undefined until the shop has answered
@@ -39,7 +42,7 @@ interface State {
     recount?: Book[]; ///< they changed between their count and its booking
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
-    sent?: {lines: Line[]; note: string; takes?: boolean; body?: object} & Pick<State, 'form' | 'tenders'>;
+    sent?: {lines: Line[]; note: string; takes?: boolean; confirm?: string; body?: object} & Pick<State, 'form' | 'tenders'>;
     /** The unfinished sales of other customers. */
     parked?: Pick<State, 'lines' | 'form' | 'tenders' | 'key'>[];
 }
@@ -56,11 +59,13 @@ export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 export const ready_lines = (lines: Line[]) => lines.filter(line => book_of(line) && !book_of(line)!.untracked).slice(-changes_max);
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
-/** The purchase price or discount to send for a delivered line. `for_all` is the default discount.
+export interface PurchaseTerms { purchase_price?: number; purchase_discount?: string; purchase_total?: number }
+
+/** The purchase price, total or discount to send for a delivered line. `for_all` is the default discount.
  *  Undefined if a text is unreadable. */
-export function purchase_terms({price = '', discount = ''}: Pick<Line, 'price' | 'discount'>, for_all = ''): {purchase_price?: number; purchase_discount?: string} | undefined {
-    const percent = discount.trim() || for_all.trim(), purchase_price = parse_price(price), purchase_discount = parse_percent(percent);
-    if (price.trim()) return purchase_price === undefined ? undefined : {purchase_price};
+export function purchase_terms({price = '', discount = '', total = ''}: Pick<Line, 'price' | 'discount' | 'total'>, for_all = ''): PurchaseTerms | undefined {
+    const percent = discount.trim() || for_all.trim(), amount = parse_price(price.trim() || total), purchase_discount = parse_percent(percent);
+    if (price.trim() || total.trim()) return amount === undefined ? undefined : price.trim() ? {purchase_price: amount} : {purchase_total: amount};
     return !percent ? {} : purchase_discount === undefined ? undefined : {purchase_discount};
 }
 
@@ -72,9 +77,9 @@ function joined(lines: Line[], asks_each = false) {
     for (const line of lines) {
         const has_own_price = asks_each && (line.price ?? line.discount) !== undefined;
         const name = has_own_price ? line.id : book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
-        const mistyped = first?.mistyped ?? line.mistyped, {price, discount} = first?.price || first?.discount ? first : line;
+        const mistyped = first?.mistyped ?? line.mistyped, {price, discount, total} = first?.price || first?.discount || first?.total ? first : line;
         const version = line.version ?? first?.version ?? book_of(line)?.version;
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, discount, version, at: line.at ?? first.at} : {...line, version});
+        result.set(name, first ? {...first, id: line.id, delivery: first.delivery ?? line.delivery, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, discount, total, version, at: line.at ?? first.at} : {...line, version});
     }
     return [...result.values()];
 }
@@ -158,6 +163,8 @@ export class ScanList {
         this.state.value = {...this.state.value, ...change};
     }
 
+    set_form(changed: Record<string, string>) { this.change({form: {...this.state.value.form, ...changed}}); }
+
     scan(text: string, is_typed = false) {
         const code = parse_isbn(text) ?? text, {books, last4} = this.lines.find(line => line.code === code) ?? {};
         this.lines = [{id: random_key(), code, scanned: text, is_typed, at: Date.now(), copies: 1, books, last4}, ...this.lines];
@@ -222,7 +229,7 @@ export class ScanList {
         });
         for (const {card, discount} of terms.map(({code}) => found.get(code)!)) {
             if (card) offered_card.value = {code: card.code, card};
-            else this.change({form: {...this.state.value.form, code: discount!}});
+            else this.set_form({code: discount!});
         }
     }
 }
@@ -236,11 +243,11 @@ function change_of(kind: StockKind, {lines, note, takes, form = {}}: NonNullable
     if (kind === 'returns') {
         return {method: 'POST', path: 'v1/supplier-returns', body: {
             supplier: form['supplier']?.trim() || undefined, reason: note.trim() || undefined, clear_minimum: form['clear_minimum'] ? true : undefined,
-            lines: lines.map(line => ({item: item_of(line), quantity: line.copies})),
+            lines: lines.map(line => ({item: item_of(line), quantity: line.copies, delivery: line.delivery})),
         }};
     }
     return stock_change({
-        reason: [stock_texts[kind].reason, note.trim()].filter(Boolean).join(' '),
+        reason: [stock_texts[kind].reason, form['supplier']?.trim(), note.trim()].filter(Boolean).join(' '),
         changes: lines.map(line => ({item: item_of(line), ...kind === 'count' ? {counted: line.copies, version: line.version} : {delta: line.copies, ...purchase_terms(line, form['discount'])}})),
         ...kind === 'delivery' && {delivery: true},
     }, takes);
@@ -269,19 +276,25 @@ export class StockList<Kind extends StockKind = 'delivery' | 'count'> extends Sc
         void this.finish(key !== undefined);
     }
 
-    private async finish(sent_before: boolean) {
+    private async finish(sent_before: boolean): Promise<void> {
         const sent = this.state.value.sent!, key = this.state.value.key!;
         if (this.followed_key === key.key) return;
         this.followed_key = key.key;
         const change = change_of(this.kind, sent);
-        const outcome = await make<Served & {books: Book[]; number?: number}>(change, key, this.kind === 'returns' ? 'number' : 'books', sent_before);
+        const outcome = await make<Served & {books: Book[]; number?: number}>(
+            {...change, path: sent.confirm ? `${change.path}?confirm=${sent.confirm}` : change.path}, key, this.kind === 'returns' ? 'number' : 'books', sent_before);
+        const questions = questions_of(outcome.problem), is_confirmed = questions.length > 0 && await ask(sentences_of(outcome.problem!, change));
         this.followed_key = '';
+        if (is_confirmed && this.state.value.key?.key === key.key) {
+            this.change({sent: {...sent, confirm: [sent.confirm ?? [], questions].flat().join()}, key: new_key()});
+            return this.finish(false);
+        }
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
             const result = outcome.problem ? {lines: joined([...this.lines, ...sent.lines]), note: sent.note, form: sent.form} : {returned: outcome.answer.number};
             this.change({...result, sent: undefined, key: outcome.problem && outcome.open_key});
         }
-        if (this.kind === 'count' && this.ask_again(sent.lines, outcome.problem)) return;
+        if (questions.length > 0 || (this.kind === 'count' && this.ask_again(sent.lines, outcome.problem))) return;
         const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
         this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short, counted: counts_of(sent.lines)} : {problem};
     }

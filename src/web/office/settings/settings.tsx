@@ -3,6 +3,7 @@ import {ComponentType} from 'preact';
 import {useEffect} from 'preact/hooks';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
+import {after_uploads} from '../books/images';
 import {useSteps} from '../today/guide';
 import {Explained, PageHead} from '../base/parts';
 import {Codes} from './codes';
@@ -42,8 +43,7 @@ function as_text(form: Form, member: Member) {
 }
 
 /** One save covers all sections, so a mistake may be in another one. */
-async function save_and_show_mistake(event: SubmitEvent) {
-    event.preventDefault();
+async function save_and_show_mistake() {
     await save();
     const wrong = Object.keys(saving.value.mistakes ?? {}).map(path => path.split('.')[0]!);
     const section = sections.find(({Fields}) => Fields?.members.some(member => wrong.includes(member)));
@@ -59,7 +59,7 @@ function SettingsForm({Fields}: {Fields: ComponentType<Section>}) {
     if (!now) return <Explained problem={problem} />;
     const saved = form_of(now.base), is_edited = Object.keys(now.edits).length > 0;
     return (
-        <form class="stack" noValidate onSubmit={save_and_show_mistake}>
+        <form class="stack" noValidate onSubmit={event => { event.preventDefault(); after_uploads(() => void save_and_show_mistake()); }}>
             <fieldset class="stack" disabled={state === 'sent'}><Fields form={{...saved, ...now.edits}} mistakes={mistakes} services={now.base.services} /></fieldset>
             <div class={is_edited || state ? 'save-bar floating' : 'save-bar'}>
                 <Explained problem={problem} />

@@ -9,7 +9,7 @@ import {Refusal, pause} from '../../common/request';
 import {link} from '../../common/route';
 import {signal} from '../../common/signal';
 import {byte_count} from '../base/fields';
-import {ImageButtons} from '../books/images';
+import {ImageButtons, after_uploads} from '../books/images';
 import {BookFinder} from '../scanning/scanning';
 import {BookName, Card, Explained, Field} from '../base/parts';
 import {make_unstored, persist, personal, staff_request} from '../base/session';
@@ -154,7 +154,7 @@ function PageForm({page}: {page: Draft}) {
     const [is_named, setNamed] = useState(page.name !== '');
     useEffect(() => { document.querySelector<HTMLElement>(mistakes ? '[aria-invalid=true]' : '[name=title]')?.focus(); }, [is_sent]);
     return (
-        <form class="stack" onSubmit={event => { event.preventDefault(); void act(() => save_page(page)); }}>
+        <form class="stack" onSubmit={event => { event.preventDefault(); after_uploads(() => { if (draft.value && !report.value.is_sent) void act(() => save_page(draft.value!)); }); }}>
             <Card>
                 <div class="row">
                     <Field name="title" label={t.fields.title} hint={suggested[page.name]?.hint} value={page.title} problem={mistakes?.title} change={title => change({title, ...!is_named && {name: name_from(title, 40)}})} />

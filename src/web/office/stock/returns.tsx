@@ -1,39 +1,72 @@
 /** A parcel of books that go back to their supplier, and its slip. */
 import {JSX} from 'preact';
-import {useEffect} from 'preact/hooks';
+import {useEffect, useId} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
-import type {Book, SupplierReturn} from '../../common/api';
+import type {Book, BookDeliveries, SupplierReturnPage, SupplierReturn} from '../../common/api';
+import {read_list} from '../../common/list';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {price, prices_in} from '../../common/settings';
 import {Papers, read_page} from '../orders/papers';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, book_of, is_mistyped, ready_lines, scan_lists} from '../scanning/scans';
-import {useSuppliers} from '../base/filters';
 import {count_text} from '../base/numbers';
-import {Field, PageHead, Switch, focus_scanner} from '../base/parts';
+import {Trouble} from '../base/order_parts';
+import {Field, More, PageHead, Switch, focus_scanner} from '../base/parts';
+import {useSteps} from '../base/place';
 import {staff_request} from '../base/session';
+import {day_text} from '../base/shop';
 import {t} from '../base/texts';
 import {ShortBooks} from '../base/waiting';
-import {back_to_scanner, useSupply} from './purchase';
+import {SupplierField, back_to_scanner, useRowDetails, useSupply} from './purchase';
 import {copies_text} from './stock_page';
 
 const words = t.returns;
 const list = scan_lists.returns;
+const step = 10;
 
-const set_form = (changed: Record<string, string>): void => list.change({form: {...list.state.value.form, ...changed}});
+type Delivery = BookDeliveries['deliveries'][number];
 
-/** The return's supplier defaults to that of the first book that has one. */
-function LineDetails({line, book}: {line: Line; book: Book}): JSX.Element {
-    const {supplier, minimum, purchase_price} = useSupply(book) ?? {}, chosen = list.state.value.form?.['supplier']?.trim();
-    useEffect(() => { if (supplier && list.state.value.form?.['supplier'] === undefined) set_form({supplier}); }, [supplier]);
-    if (book.untracked) return <p class="small invalid">{t.fields.untracked}</p>;
-    const facts = [`${t.fields.stock} ${count_text(book.stock)}`, minimum && `${t.fields.minimum} ${count_text(minimum)}`, purchase_price !== undefined && `${t.fields.purchase_price} ${price(purchase_price)}`];
+/** The shop's own choice: the newest delivery that brought enough copies at a price, or else the largest. */
+const usual_delivery = (deliveries: Delivery[], copies: number): Delivery =>
+    deliveries.find(one => one.price && one.copies >= copies) ?? deliveries.reduce((largest, one) => one.copies > largest.copies ? one : largest);
+
+const delivery_text = ({day, copies, price: paid, reason}: Delivery): string =>
+    [day_text(day), paid === undefined ? t.copies(copies, count_text(copies)) : `${count_text(copies)} × ${price(paid)}`, reason !== 'delivery' && reason].filter(Boolean).join(' · ');
+
+function DeliveryChoice({line, book}: {line: Line; book: Book}): JSX.Element | null {
+    const {deliveries = []} = useRowDetails<BookDeliveries>(`v1/books/${book.id}/deliveries`, book.version) ?? {}, id = useId();
+    if (deliveries.length === 0) return null;
+    const chosen = deliveries.find(one => one.delivery === line.delivery) ?? usual_delivery(deliveries, line.copies);
     return (
-        <p class="small">
-            <span class={line.copies > book.stock ? 'invalid' : 'soft'}>{facts.filter(Boolean).join(' · ')}</span>
-            {supplier && chosen && supplier.toLowerCase() !== chosen.toLowerCase() && <span class="awaits"> · {words.other_supplier(supplier)}</span>}
-        </p>
+        <div class="labelled">
+            <label for={id}>{words.came_with}</label>
+            <select id={id} name={`delivery-${book.id}`} class="field" value={chosen.delivery} onChange={event => list.edit(line.id, {delivery: Number(event.currentTarget.value)})}>
+                {deliveries.map(one => <option key={one.delivery} value={one.delivery}>{delivery_text(one)}</option>)}
+            </select>
+            {line.copies > chosen.copies && <p class="small awaits">{words.brought_fewer}</p>}
+        </div>
+    );
+}
+
+/** The return's supplier defaults to that of the first book that has one. `supplier_of` names that book. */
+function LineDetails({line, book}: {line: Line; book: Book}): JSX.Element {
+    const {supplier, minimum} = useSupply(book) ?? {}, chosen = list.state.value.form?.['supplier']?.trim();
+    useEffect(() => {
+        const {form = {}, lines} = list.state.value, has_left = form['supplier_of'] && !lines.some(one => String(book_of(one)?.id) === form['supplier_of']);
+        if (has_left || (supplier && (form['supplier'] === undefined || (!form['supplier'] && form['supplier_of']))))
+            list.set_form({supplier: supplier ?? '', supplier_of: String(book.id)});
+    });
+    if (book.untracked) return <p class="small invalid">{t.fields.untracked}</p>;
+    const facts = [`${t.fields.stock} ${count_text(book.stock)}`, minimum && `${t.fields.minimum} ${count_text(minimum)}`];
+    return (
+        <>
+            <p class="small">
+                <span class={line.copies > book.stock ? 'invalid' : 'soft'}>{facts.filter(Boolean).join(' · ')}</span>
+                {supplier && chosen && supplier.toLowerCase() !== chosen.toLowerCase() && <span class="awaits"> · {words.other_supplier(supplier)}</span>}
+            </p>
+            <DeliveryChoice line={line} book={book} />
+        </>
     );
 }
 
@@ -43,10 +76,9 @@ function Summary(): JSX.Element {
     return (
         <section class="card padded summary">
             <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
-            <Field name="supplier" label={t.fields.supplier} list="suppliers" value={form['supplier'] ?? ''} change={supplier => set_form({supplier})} onKeyDown={back_to_scanner} />
-            <datalist id="suppliers">{useSuppliers().map(name => <option key={name} value={name} />)}</datalist>
+            <SupplierField value={form['supplier'] ?? ''} change={supplier => list.set_form({supplier, supplier_of: ''})} />
             <Field name="note" label={words.note} hint={words.note_hint} value={note} change={text => list.change({note: text})} onKeyDown={back_to_scanner} />
-            <Switch name="clear_minimum" label={words.clear_minimum} hint={words.clear_hint} checked={Boolean(form['clear_minimum'])} change={on => set_form({clear_minimum: on ? 'true' : ''})} />
+            <Switch name="clear_minimum" label={words.clear_minimum} hint={words.clear_hint} checked={Boolean(form['clear_minimum'])} change={on => list.set_form({clear_minimum: on ? 'true' : ''})} />
             {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
             <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={() => { focus_scanner(); list.book(); }}>
                 {sent ? t.saving : is_looking_up ? t.looking_up : words.book}
@@ -71,6 +103,32 @@ function LatestReturn({number}: {number: number}): JSX.Element {
     );
 }
 
+/** A new `latest` return makes the list read again. */
+function PastReturns({latest}: {latest?: number}): JSX.Element {
+    const [steps, show_more] = useSteps(), path = `v1/supplier-returns?limit=${steps * step}`;
+    const answer = useAnswer(`${path} ${latest}`, (_, options) => read_list<SupplierReturnPage['supplier_returns'][number]>('supplier_returns', path, options, staff_request));
+    if (!answer.value?.items.length) return <Trouble {...answer} />;
+    return (
+        <section class="card figures past-returns">
+            <h2>{words.past}</h2>
+            <table>
+                <thead><tr><th>{words.slip_head}</th><th>{t.fields.supplier}</th><th class="amount">{t.how_many}</th><th class="amount">{words.credit_head}</th></tr></thead>
+                <tbody>
+                    {answer.value.items.map(({number, day, by, reason, supplier, copies, credit, copies_without_price}) => (
+                        <tr key={number}>
+                            <td><a href={link({returns: number})}>{words.slip(number)}</a><p class="soft small"><bdi>{[day_text(day), by, reason].filter(Boolean).join(' · ')}</bdi></p></td>
+                            <td data-label={t.fields.supplier}><bdi>{supplier ?? '–'}</bdi></td>
+                            <td class="amount" data-label={t.how_many}>{count_text(copies)}</td>
+                            <td class="amount" data-label={words.credit_head}>{copies_without_price === copies ? '–' : price(credit)}</td>
+                        </tr>
+                    ))}
+                </tbody>
+            </table>
+            <More shown={answer.value.has_more} more={show_more} />
+        </section>
+    );
+}
+
 export function ReturnsPage({is_owner}: {is_owner: boolean}): JSX.Element {
     const {lines, sent, returned} = list.state.use(), {short} = list.report.use();
     useEffect(() => list.resume_booking(), [sent !== undefined]);
@@ -88,6 +146,7 @@ export function ReturnsPage({is_owner}: {is_owner: boolean}): JSX.Element {
                     {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}
                 </div>
                 <Summary />
+                <PastReturns latest={returned} />
             </div>
         </>
     );

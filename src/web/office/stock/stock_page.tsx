@@ -8,13 +8,13 @@ import {BookName, Field, PageHead, focus_scanner} from '../base/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines, stock_texts} from '../scanning/scans';
 import {t} from '../base/texts';
-import {DiscountForAll, LineTerms, back_to_scanner} from './purchase';
+import {DeliveryTotal, DiscountForAll, LineTerms, SupplierField, back_to_scanner} from './purchase';
 import {PutAside, ShortBooks, TakeQuestion} from '../base/waiting';
 
 export const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
 
 function Summary({list}: {list: StockList}) {
-    const {lines, note, sent} = list.state.use();
+    const {lines, note, sent, form} = list.state.use();
     const priced = usePricedLines(list), adds_books = list.kind === 'delivery' && priced.length > 0;
     const ready = [...ready_lines(lines), ...adds_books ? priced : []], texts = stock_texts[list.kind];
     const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
@@ -28,8 +28,9 @@ function Summary({list}: {list: StockList}) {
     return (
         <section class="card padded summary">
             <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
+            {list.kind === 'delivery' && <SupplierField value={form?.['supplier'] ?? ''} hint={t.purchase.supplier_hint} change={supplier => list.set_form({supplier})} />}
             <Field name="note" label={texts.note} hint={list.kind === 'delivery' ? t.purchase.note_hint : t.note_hint} value={note} change={text => list.change({note: text})} onKeyDown={back_to_scanner} />
-            {list.kind === 'delivery' && <DiscountForAll />}
+            {list.kind === 'delivery' && <><DiscountForAll /><DeliveryTotal lines={ready} /></>}
             {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
             <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || list.has_bad_terms || ready.length === 0} onClick={book}>
                 {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}

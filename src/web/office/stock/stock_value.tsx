@@ -1,18 +1,19 @@
 /** What the stock is worth on a day, and at the ends of the months before it. */
 import {JSX} from 'preact';
 import {useAnswer} from '../../common/answer';
-import type {StockReport} from '../../common/api';
+import type {StockMovements, StockReport} from '../../common/api';
 import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link} from '../../common/route';
 import {locale, prices_in} from '../../common/settings';
 import {BarPlot} from '../money/bar_plot';
-import {DayFilter, Download, Figure, day_at, is_day, read_report} from '../money/reports';
-import {SupplierFilter, TopicFilter, filter_in} from '../base/filters';
+import {DayFilter, Download, Figure, day_at, is_day, month_ago, read_report, report_ms} from '../money/reports';
+import {Filter, SupplierFilter, TopicFilter, filter_in} from '../base/filters';
 import {count_text} from '../base/numbers';
 import {Trouble} from '../base/order_parts';
 import {More, PageHead} from '../base/parts';
 import {usePlace, useSteps} from '../base/place';
+import {staff_request} from '../base/session';
 import {day_text, today} from '../base/shop';
 import {t} from '../base/texts';
 
@@ -82,6 +83,34 @@ function Rows({report, more}: {report: StockReport; more: () => void}): JSX.Elem
     );
 }
 
+const movement_names = ['opening', 'bought', 'sold', 'sent_back', 'counted', 'revalued', 'closing'] as const;
+
+/** The movements of the whole stock in the month of `at` up to that day, or in an earlier `month`, which is named by its first day. */
+function MonthsMovements({at, month}: {at: string; month: string | null}): JSX.Element {
+    const from = month && is_day(month) && month < at ? month_ago(month, 0) : month_ago(at, 0), last = day_at(Date.parse(month_ago(from, -1)) - 1), to = last < at ? last : at;
+    const path = `v1/reports/stock-movements?from=${from}&to=${to}`;
+    const answer = useAnswer(path, (_, options) => staff_request<StockMovements>(path, {...options, timeout_ms: report_ms})), report = answer.value;
+    const firsts = new Set([...Array.from({length: plotted_months + 1}, (_, back) => month_ago(at, back)), from]);
+    return (
+        <section class="card padded stock-movements" aria-busy={!answer.current && !answer.refused}>
+            <h2>{words.movements}</h2>
+            <div class="buttons">
+                <Filter name="month" label={words.month} shown={from} options={[...firsts].map(first => [first, months.format(new Date(first))])} />
+                <Download path={path} name={`${words.movements_file}-${from}-${to}`} />
+            </div>
+            <Trouble {...answer} />
+            {report && (
+                <>
+                    <table class={answer.current ? undefined : 'outdated'}>
+                        <tbody>{movement_names.map(name => <tr key={name}><th scope="row">{words.moved[name]}</th><td class="amount">{prices_in(report)(report[name])}</td></tr>)}</tbody>
+                    </table>
+                    <p class="soft small">{words.about_movements(day_text(report.from), day_text(report.to))}</p>
+                </>
+            )}
+        </section>
+    );
+}
+
 export function StockValuePage({query}: {query: URLSearchParams}): JSX.Element {
     const asked = query.get('at') ?? today(), at = asked > today() ? today() : asked, filter = filter_in(query, 'supplier', 'topic'), [steps, show_more] = useSteps();
     const path = is_day(at) ? stock_path({...filter, at}) : null;
@@ -103,6 +132,7 @@ export function StockValuePage({query}: {query: URLSearchParams}): JSX.Element {
                         <StockTotal report={report} />
                         {report.total.copies_without_value > 0 && <Notice kind="warn">{words.about_without_value}</Notice>}
                         <MonthPlot key={`${path} ${earlier.current}`} report={report} earlier={earlier.current ? earlier.value! : []} />
+                        <MonthsMovements at={at} month={query.get('month')} />
                         {report.rows.length > 0 ? <Rows report={report} more={show_more} /> : <p class="card empty">{words.empty}</p>}
                     </div>
                 )}

@@ -1,14 +1,14 @@
 /** The books that have not sold since a chosen day. A tick or a scan adds a book to the supplier return. */
 import {JSX} from 'preact';
-import {useLayoutEffect} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useRef} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
 import type {Book, StockReport, StockRow} from '../../common/api';
 import {Notice} from '../../common/parts';
 import {Options, random_key} from '../../common/request';
 import {prices_in} from '../../common/settings';
 import {DayFilter, Download, is_day, month_ago, read_report} from '../money/reports';
-import {Scanner} from '../scanning/scanning';
-import {book_of, books_by_id, scan_lists} from '../scanning/scans';
+import {ClearButton, Scanner} from '../scanning/scanning';
+import {book_of, books_by_id, copies_in, scan_lists} from '../scanning/scans';
 import {SupplierFilter, TopicFilter, filter_in} from '../base/filters';
 import {count_text} from '../base/numbers';
 import {Trouble} from '../base/order_parts';
@@ -34,16 +34,26 @@ async function read_unsold(path: string, wanted: number, options: Options): Prom
 
 const chosen_copies = (): Map<number | undefined, number> => new Map(list.lines.map(line => [book_of(line)?.id, line.copies]));
 
-/** Adds all free copies of `rows` to the return. Presets "clear the minimum", so that unsold books are not reordered. */
+/** Adds all free copies of `rows` to the return. */
 function tick(rows: Row[]): void {
     const chosen = chosen_copies();
     list.lines = [...list.lines, ...rows.filter(({item}) => !chosen.has(item)).map(({book}) => ({id: random_key(), code: '', copies: book.stock, books: [book]}))];
-    list.change({form: {clear_minimum: 'true', ...list.state.value.form}});
 }
 
+/** An emptied return loses its supplier and its reference, because the next books may be another supplier's. */
 function untick(rows: Row[]): void {
     const items = new Set<number | undefined>(rows.map(row => row.item));
     list.lines = list.lines.filter(line => !items.has(book_of(line)?.id));
+    if (list.lines.length === 0) list.clear();
+}
+
+/** Presets "clear the minimum" when a tick or a scan adds copies, so that unsold books are not reordered. */
+function useClearedMinimum(): void {
+    const copies = copies_in(list.state.use().lines), before = useRef(copies);
+    useEffect(() => {
+        if (copies > before.current) list.set_form({clear_minimum: 'true', ...list.state.value.form});
+        before.current = copies;
+    }, [copies]);
 }
 
 function UnsoldRow({row, chosen, since, price}: {row: Row; chosen?: number; since: string; price: (amount: number) => string}): JSX.Element {
@@ -60,7 +70,7 @@ function UnsoldRow({row, chosen, since, price}: {row: Row; chosen?: number; sinc
                 </div>
             </td>
             <td data-label={t.fields.supplier}><bdi>{supplier ?? '–'}</bdi></td>
-            <td class="day" data-label={heads.last_sale}>{last_sale ? day_text(last_sale) : words.never}</td>
+            <td class={last_sale && 'day'} data-label={heads.last_sale}>{last_sale ? day_text(last_sale) : book.stock < copies ? words.only_ordered : words.never}</td>
             <td class={last_delivery >= since ? 'day awaits' : 'day'} data-label={heads.last_delivery}>{last_delivery ? day_text(last_delivery) : '–'}</td>
             <td class="amount" data-label={t.how_many}>
                 {count_text(copies)}
@@ -77,6 +87,7 @@ function SelectionBar({rows}: {rows: Row[]}): JSX.Element {
     return (
         <div class="buttons selection">
             <label class="option"><input type="checkbox" name="all" checked={has_all} disabled={free.length === 0} onChange={() => (has_all ? untick : tick)(free)} />{words.tick_all}</label>
+            {list.lines.length > 0 && <ClearButton list={list} />}
             {list.lines.length > 0 && <a class="button main" href="?returns">{words.go_on(copies_text(list.lines))}</a>}
         </div>
     );
@@ -88,6 +99,7 @@ export function UnsoldPage({query}: {query: URLSearchParams}): JSX.Element {
     const answer = useAnswer(path && `${path} ${steps}`, (_, options) => read_unsold(path!, steps * step, options)), report = path ? answer.value : undefined;
     const unclear = list.state.use().lines.filter(line => line.books && !book_of(line)), chosen = chosen_copies(), heads = t.worth.heads, price = prices_in(report ?? {});
     useLayoutEffect(() => list.resume(), []);
+    useClearedMinimum();
     usePlace(report !== undefined);
     return (
         <>

@@ -2,6 +2,7 @@
 import type {Book, Problem, Supply} from '../../common/api';
 import {Refusal} from '../../common/request';
 import {stored} from '../../common/signal';
+import type {PurchaseTerms} from '../scanning/scans';
 import {label_of} from '../base/fields';
 import {parse_price, price_text} from '../base/numbers';
 import {staff_request} from '../base/session';
@@ -14,7 +15,7 @@ interface Note { code: string; text: string; value: string; line: number; rows: 
 export interface Remark { line: number; book: string; number: string; text: string; outcome: 'read' | 'asked' | 'not-delivered' | 'left-out' | 'text'; column?: string }
 
 export interface Contents extends Header {
-    rows: {line: number; book: Partial<Book & Supply> & {purchase_discount?: string; new_variant?: string; exported?: number; keeps_cost?: boolean}}[];
+    rows: {line: number; book: Partial<Book & Supply> & PurchaseTerms & {new_variant?: string; exported?: number; keeps_cost?: boolean}}[];
     if_known?: Contents['rows']; ///< these lines and their problems count only if the shop has the book
     remarks?: Remark[];
     defaults?: Partial<Book>;

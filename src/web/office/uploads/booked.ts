@@ -1,6 +1,7 @@
 /** The copies that a delivery has booked, and the differences from its corrected note. */
 import type {Import, JournalEntry} from '../../common/api';
 import {persist, staff_request} from '../base/session';
+import {has_terms, line_total, unit_price} from '../stock/invoice';
 import type {Row} from './upload';
 
 /** The members that make a batch a correction. */
@@ -28,15 +29,24 @@ export async function read_booked(id: number, imports: Import[]) {
     return {copies, correction: {replaces: id, replaced_entries: deltas.size} satisfies Correction};
 }
 
+/** Joins two rows about one book. Their amounts add up; unless both have one, the first row's price applies to all copies. */
+function joined(first: Row['book'], next: Row['book']): Row['book'] {
+    if (!first.stock || !next.stock) return first.stock ? first : next;
+    const stock = first.stock + next.stock, earlier = line_total(first, first.stock), later = line_total(next, next.stock);
+    if (earlier === undefined) return {...first, stock};
+    if (later === undefined) return {...first, stock, purchase_price: unit_price(earlier, first.stock), purchase_total: undefined};
+    return {...first, stock, purchase_price: undefined, purchase_discount: undefined, purchase_total: earlier + later};
+}
+
 /** One row for each known book whose copies differ from the booked ones, or that has a purchase price, which may differ.
  *  A booked book that is missing from the delivery note gets a negative line number. */
 export function differences(rows: Row[], booked: Map<number, number>): Row[] {
     const totals = new Map<number, Row>();
     for (const row of rows) {
         if (!row.item) continue;
-        const first = totals.get(row.item), {line, book} = first ?? row;
-        totals.set(row.item, {line, book: {...book, stock: (first?.book.stock ?? 0) + (row.book.stock ?? 0)}});
+        const first = totals.get(row.item), book = {stock: 0, ...row.book};
+        totals.set(row.item, {line: (first ?? row).line, book: first ? joined(first.book, book) : book});
     }
     for (const item of booked.keys()) if (!totals.has(item)) totals.set(item, {line: -item, book: {stock: 0}});
-    return [...totals].map(([match, row]) => ({...row, match, booked: booked.get(match) ?? 0})).filter(({book, booked: copies}) => book.stock !== copies || (book.purchase_price ?? book.purchase_discount) !== undefined);
+    return [...totals].map(([match, row]) => ({...row, match, booked: booked.get(match) ?? 0})).filter(({book, booked: copies}) => book.stock !== copies || has_terms(book));
 }

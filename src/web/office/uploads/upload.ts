@@ -2,12 +2,16 @@
  *  sent in batches, each with a key of its own, to the books that the dry run has found. */
 import type {Book, Import, Problem} from '../../common/api';
 import {Refusal} from '../../common/request';
+import {price} from '../../common/settings';
 import {signal} from '../../common/signal';
 import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
 import {Correction, differences, read_booked} from './booked';
+import {books_by_id} from '../scanning/scans';
+import {Taxes, line_total, unit_price} from '../stock/invoice';
+import {price_question} from '../stock/purchase';
 import {byte_count, shown_value} from '../base/fields';
 import {key_for, make, persist, staff_request} from '../base/session';
-import {confirmed, questions_of} from '../base/questions';
+import {ask, confirmed, questions_of} from '../base/questions';
 import {t} from '../base/texts';
 import {remember_put_aside} from '../base/waiting';
 
@@ -49,6 +53,8 @@ export interface Preview extends Moved {
     same_delivery?: Import; ///< it has booked the same copies of the same books
     deliveries?: Import[]; ///< with their corrections, the latest first
     correction?: Correction;
+    totals?: (number | undefined)[]; ///< what each line of a delivery note costs, if it has a price
+    recount?: Book[]; ///< they have changed since the first preview of the count, and are left out
 }
 
 export type Step =
@@ -59,6 +65,12 @@ export type Step =
     | {name: 'saved'; added: number; updated: number; id?: number; refused: Refused[]; stopped: boolean; problem?: Problem};
 
 export const upload = signal<{file: File; answers: Answers; step: Step} | null>(null);
+
+/** What the staff has typed about a delivery note. */
+export const invoice = signal({supplier: '', number: ''});
+
+/** By file of a count: the version of each book at its first preview. */
+const counted_versions = new WeakMap<File, Map<number, number>>();
 
 export const file_bytes_max = Number(document.documentElement.dataset['uploadBytes']);
 
@@ -164,11 +176,29 @@ async function without_unknown(contents: Contents): Promise<Contents> {
     };
 }
 
+/** The amounts of a delivery note's lines. A discount is off the row's own list price, or else off the book's. */
+async function line_totals(rows: Row[], {defaults}: Contents) {
+    const delivered = rows.filter(({result, book}) => result !== 'refused' && book.stock), discounted = delivered.filter(row => row.book.purchase_discount);
+    const taxes = discounted.length > 0 ? await persist(() => staff_request<Taxes>('v1/settings')) : undefined;
+    const known = new Map((await persist(() => books_by_id(discounted.flatMap(row => row.item ?? [])))).map(book => [book.id, book]));
+    return delivered.map(({item = 0, book}) => line_total(book, book.stock!, {...known.get(item) ?? {...defaults, ...book}, ...book.cost !== undefined && !book.keeps_cost && {cost: book.cost}}, taxes));
+}
+
+/** The books of a count that have changed since its first preview. A row of the shop's own export has its version already. */
+async function changed_books(file: File, rows: Row[]) {
+    const versions = counted_versions.get(file) ?? new Map<number, number>();
+    counted_versions.set(file, versions);
+    const books = await persist(() => books_by_id(rows.flatMap(({item, book, result}) => item && !book.exported && result !== 'refused' ? item : [])));
+    for (const {id, version} of books) if (!versions.has(id)) versions.set(id, version);
+    return books.filter(({id, version}) => versions.get(id) !== version);
+}
+
 /** Changes nothing in the shop. Stops when another file is chosen. A preview stays on the page until the next one is ready. */
 export async function examine(file: File, answers: Answers, matches: Matches = {}) {
     const former = upload.value?.file === file ? upload.value.step : undefined;
     const meanwhile = (step: Step): Step => former?.name === 'preview' ? {name: 'preview', preview: {...former.preview, matches}, outdated: true} : step;
     const show = (step: Step) => { if (upload.value?.answers === answers) upload.value = {file, answers, step}; };
+    if (!former) invoice.value = {supplier: '', number: ''};
     upload.value = {file, answers, step: meanwhile({name: 'reading'})};
     // The shop would close the connection, and a browser that is still sending shows no reason.
     if (file.size > file_bytes_max) return show({name: 'too large'});
@@ -201,6 +231,8 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
             const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
             return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
         });
+        const totals = answers.purpose === 'delivery' ? await line_totals(judged, contents) : undefined;
+        const recount = answers.purpose === 'count' ? await changed_books(file, judged) : undefined;
         if (replaced) {
             const is_known = (row: Row) => row.item && row.result !== 'refused';
             moved.put_aside = [];
@@ -209,7 +241,7 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         }
         const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
         const same_delivery = replaced ? undefined : imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
-        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), matches), ...moved, correction, checksums, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), matches), ...moved, correction, totals, recount, checksums, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }
@@ -224,39 +256,73 @@ export function revise(change: Partial<Answers>, matches?: Matches) {
 /** `chosen`: the members that known books take from a catalogue. A count also records the books whose stock is right. */
 export function rows_to_save(preview: Preview, {purpose}: Answers, chosen: string[]) {
     const is_taken = (row: Row) => purpose !== 'catalogue' || row.changed?.some(member => chosen.includes(member));
-    return ids_first([...preview.added, ...preview.differing.filter(is_taken), ...purpose === 'count' ? preview.same : []]);
+    const outdated = new Set<number | undefined>(preview.recount?.map(book => book.id));
+    return ids_first([...preview.added, ...preview.differing.filter(is_taken), ...purpose === 'count' ? preview.same : []].filter(row => !outdated.has(row.item)));
 }
 
 /** With `fields`, the shop also takes what the dry run has kept from a known book, such as a title in capitals. */
 function as_previewed({item, book, changed = []}: Row): Row['book'] {
-    return {id: item, ...Object.fromEntries(Object.entries(book).filter(([member]) => changed.includes(member)))};
+    const given = {purchase_price: book.purchase_total && book.stock ? unit_price(book.purchase_total, book.stock) : undefined, ...book};
+    return {id: item, ...Object.fromEntries(Object.entries(given).filter(([member]) => changed.includes(member === 'purchase_discount' ? 'purchase_price' : member)))};
 }
 
+/** Gives the first row of each counted book its version, so that the shop refuses the count if a sale comes just before it. */
+function with_versions(rows: Row[], file: File): Row[] {
+    const versions = new Map(counted_versions.get(file));
+    return rows.map(row => {
+        if (!row.item) return row;
+        const book = {id: row.item, stock: row.book.stock, exported: versions.get(row.item)};
+        versions.delete(row.item);
+        return {...row, book};
+    });
+}
+
+/** The book of a row, and the purchase price of one copy. */
+export function purchase_text({book, former}: Row) {
+    const copies = book.stock || 1, total = line_total(book, copies), title = former?.title ?? name_of(book) ?? '';
+    return total === undefined ? title : t.purchase.of_one_copy(title, price(unit_price(total, copies)));
+}
+
+const reason_bytes_max = 200;
+
+/** The reason names the import in the books' histories and among the earlier imports. */
 function terms_of({purpose}: Answers, chosen: string[], file: File) {
-    // 45 characters of a name always fit into the 200 bytes of a reason.
-    if (lists_quantities(purpose)) return {reason: `${t[purpose].reason} ${[...file.name.replace(/\p{C}/gu, '')].slice(0, 45).join('')}`};
-    return purpose === 'prices' || chosen.length === 0 ? {} : {fields: chosen};
+    const typed = [invoice.value.supplier.trim(), invoice.value.number.trim()].filter(Boolean).join(' ');
+    const letters = [...`${lists_quantities(purpose) ? t[purpose].reason : t.imports.entry} ${typed ? `${typed} · ` : ''}${file.name}`.replace(/\p{C}/gu, '')].slice(0, reason_bytes_max);
+    while (byte_count(letters.join('')) > reason_bytes_max) letters.pop();
+    return {reason: letters.join('').trim(), ...purpose === 'catalogue' && chosen.length > 0 && {fields: chosen}};
 }
 
 /** Does nothing unless a current preview is shown. */
 export async function save_upload(chosen: string[]) {
     if (upload.value?.step.name !== 'preview' || upload.value.step.outdated) return;
     const {file, answers, step: {preview}} = upload.value;
-    const has_fields = answers.purpose === 'catalogue', saved: Row[] = [];
+    const has_fields = answers.purpose === 'catalogue', is_count = answers.purpose === 'count', saved: Row[] = [];
+    const wanted = rows_to_save(preview, answers, chosen);
+    // Ask before the first batch, so that a "No" leaves no half of the file in the shop.
+    const dear = wanted.filter(row => row.surprises?.includes('purchase_price') && (!has_fields || !row.item || chosen.includes('purchase_price')));
+    if (dear.length > 0 && !await ask([price_question(dear.map(purchase_text))])) return;
+    if (upload.value?.answers !== answers || upload.value.step.name !== 'preview') return;
+    upload.value = {file, answers, step: {name: 'saving', done: 0, total: wanted.length}};
+    const changed = is_count ? await changed_books(file, wanted).catch(() => []) : [];
+    if (changed.length > 0) return void (upload.value = {file, answers, step: {name: 'preview', preview: {...preview, recount: [...changed, ...preview.recount ?? []]}}});
+
+    const adds_versions = is_count && !wanted.some(row => row.book.exported), supplier = invoice.value.supplier.trim();
+    const contents = {...preview.contents, ...adds_versions && {counts_shelf: true}, ...supplier && {defaults: {...preview.contents.defaults, supplier}}};
     // With a match, the shop would not notice that a counted book has changed since the preview.
-    const match_of = (row: Row) => answers.purpose === 'count' && row.book.exported ? undefined : row.item ?? 0;
-    const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: match_of(row), book: has_fields && row.item ? as_previewed(row) : row.book}));
+    const match_of = (row: Row) => is_count && (row.book.exported || (adds_versions && row.item)) ? undefined : row.item ?? 0;
+    const rows = (adds_versions ? with_versions(wanted, file) : wanted).map(row => ({...row, match: match_of(row), book: has_fields && row.item ? as_previewed(row) : row.book}));
     let problem: Problem | undefined, id: number | undefined, stopped = false;
     for (const batch of batches(rows)) {
         upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
-        const body = {...body_of(batch, preview.contents, answers, preview.correction), ...terms_of(answers, chosen, file), import: id,
+        const body = {...body_of(batch, contents, answers, preview.correction), ...terms_of(answers, chosen, file), import: id,
             ...!id && preview.checksums.length > 1 && {checksums: preview.checksums.slice(-checksums_max)}};
-        const change = {method: 'POST' as const, path: 'v1/book-batches', body};
+        const change = {method: 'POST' as const, path: dear.length > 0 ? 'v1/book-batches?confirm=purchase-price' : 'v1/book-batches', body};
         let key = key_for(change), outcome = await make<Imported>(change, key, 'results');
         if (outcome.problem && questions_of(outcome.problem).length > 0) {
             const answered = await confirmed(change, outcome.problem);
-            if (!answered) return void (upload.value = {file, answers, step: {name: 'preview', preview}});
-            outcome = await make<Imported>(answered, key = key_for(answered), 'results');
+            if (!answered && saved.length === 0) return void (upload.value = {file, answers, step: {name: 'preview', preview}});
+            if (answered) outcome = await make<Imported>(answered, key = key_for(answered), 'results');
         }
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         problem = outcome.problem;
@@ -271,7 +337,9 @@ export async function save_upload(chosen: string[]) {
     if (!stopped) remember_answers(file, preview.contents, answers);
     const having = (result: Result['result']) => saved.filter(row => row.result === result);
     const open = preview.open.map(row => refusal_of({...row, reason: row.reason === 'outdated' ? row.reason : 'ambiguous'}));
-    const refused = [...preview.refused, ...open, ...having('refused').map(refusal_of)];
+    const outdated = new Set([...preview.recount?.map(book => book.id) ?? [], ...saved.filter(row => adds_versions && row.reason === 'outdated').map(row => row.item)]);
+    const recount = [...preview.differing, ...preview.same].filter(row => outdated.has(row.item)).map(row => ({line: row.line, title: row.former?.title ?? name_of(row.book), reason: t.row_reasons.recount}));
+    const refused = [...preview.refused, ...open, ...recount, ...having('refused').filter(row => !outdated.has(row.item)).map(refusal_of)];
     upload.value = {file, answers, step: {name: 'saved', added: having('added').length, updated: having('updated').length, id, refused, stopped, problem}};
 }
 

@@ -1,18 +1,20 @@
 /** The lists of the upload page: surprises, rows that need an answer, the copies of a delivery or a count, and earlier imports. */
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
-import type {Book, Import, Problem} from '../../common/api';
+import type {Book, Import, JournalEntry, Problem} from '../../common/api';
 import {edition_label, full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
-import {locale} from '../../common/settings';
+import {locale, price} from '../../common/settings';
 import type {Answers, Purpose} from './book_file';
 import {shown_value} from '../base/fields';
 import {count_text} from '../base/numbers';
 import {Explained, Paged} from '../base/parts';
 import {make_unstored, staff_request} from '../base/session';
 import {t} from '../base/texts';
-import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, revise} from './upload';
+import {has_terms} from '../stock/invoice';
+import {useRowDetails} from '../stock/purchase';
+import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, purchase_text, revise} from './upload';
 import {LeaveOut} from './upload_remarks';
 
 export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
@@ -23,6 +25,7 @@ export function Surprises({preview: {differing, added, same}}: {preview: Preview
             <td>{former?.title ?? name_of(book)}{line > 0 && <LeaveOut line={line} />}</td>
             <td>
                 {surprises.map(kind => <p key={kind}>{(t.surprises as Record<string, string>)[kind]}</p>)}
+                {surprises.includes('purchase_price') && <p><strong>{purchase_text({line, book, former})}</strong></p>}
                 {former && surprises.some(kind => kind.startsWith('price')) && <strong>{shown_value(former, 'cost')} → {shown_value(book, 'cost')}</strong>}
             </td>
         </tr>
@@ -74,6 +77,11 @@ export function OpenRows({preview: {open, matches: given}}: {preview: Preview}) 
     );
 }
 
+function terms_text(book: Row['book']) {
+    if ((book.purchase_total ?? book.purchase_price) === 0) return t.purchase.free;
+    return book.purchase_total === undefined ? `${t.fields.purchase_price} ${shown_value(book, 'purchase_price')}` : t.purchase.total_of_line(price(book.purchase_total));
+}
+
 /** `stock`: draws the copies, and the stock before and after. The copies for `orders` do not go on sale. */
 function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; orders?: OrderCopies[]}) {
     const ids = rows.flatMap(row => row.item ?? []);
@@ -86,7 +94,7 @@ function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; 
             <tr key={line}>
                 <td>
                     {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
-                    {stock && (book.purchase_price ?? book.purchase_discount) !== undefined && <p class="small">{t.fields.purchase_price} {shown_value(book, 'purchase_price')}</p>}
+                    {stock && has_terms(book) && <p class="small">{terms_text(book)}</p>}
                     {stock ? line > 0 && <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
                 </td>
                 {stock && <td class="amount">{booked !== undefined && `${count_text(booked)} → `}{count_text(book.stock ?? 0)}</td>}
@@ -110,11 +118,25 @@ export function Quantities({preview: {differing, added, same, put_aside, correct
 /** Copies that the undoing of the last delivery could not take back would count twice, unless the note corrects it. */
 export const may_be_corrected_note = ({deliveries}: Preview, {replaces}: Answers) => replaces === undefined && deliveries?.[0]?.gone !== undefined;
 
+/** The reason of an import's first entry, which names its file and its invoice. */
+function useName(id?: number) {
+    const [first] = useRowDetails<{entries: JournalEntry[]}>(id ? `v1/journal?after=${id - 1}&limit=1` : null)?.entries ?? [];
+    return first?.import?.id === id ? first?.reason : undefined;
+}
+
+const ImportName = ({id}: Import) => <p><bdi>{useName(id)}</bdi></p>;
+
+/** Each name costs a request. */
+const named_deliveries_max = 20;
+
+function CorrectedDelivery({delivery: {id, at, by, undone}, is_named}: {delivery: Import; is_named: boolean}) {
+    const name = useName(is_named ? id : undefined);
+    return <option value={id}>{[t.imports.corrects(times.format(new Date(at))), name, by, undone && t.imports.undo_entry].filter(Boolean).join(' · ')}</option>;
+}
+
 /** Asks whether the note corrects an earlier delivery. */
 export function Replaces({preview, answers}: {preview: Preview; answers: Answers}) {
     const originals = preview.deliveries?.filter(one => !one.replaces) ?? [], is_open = may_be_corrected_note(preview, answers);
-    const label = ({at, by, undone}: Import) =>
-        [t.imports.corrects(times.format(new Date(at))), by, undone && t.imports.undo_entry].filter(Boolean).join(' · ');
     return originals.length > 0 && (
         <div class="labelled">
             {is_open && <Notice kind="warn">{t.imports.ask_correction}</Notice>}
@@ -122,7 +144,7 @@ export function Replaces({preview, answers}: {preview: Preview; answers: Answers
             <select id="replaces" class="field" value={is_open ? '' : answers.replaces ?? 0} onChange={event => revise({replaces: Number(event.currentTarget.value)})}>
                 {is_open && <option value="" disabled />}
                 <option value={0}>{t.imports.new_delivery}</option>
-                {originals.map(one => <option key={one.id} value={one.id}>{label(one)}</option>)}
+                {originals.map((one, index) => <CorrectedDelivery key={one.id} delivery={one} is_named={index < named_deliveries_max} />)}
             </select>
             {preview.correction && <p class="small soft">{t.imports.correction_hint}</p>}
         </div>
@@ -168,7 +190,7 @@ export function EarlierImports() {
     const {value} = useAnswer<{imports: Import[]}>('v1/imports', staff_request);
     const draw = (one: Import) => (
         <tr key={one.id}>
-            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
+            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<ImportName {...one} /><p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
             <td><Undo id={one.id} known={one} /></td>
         </tr>
     );

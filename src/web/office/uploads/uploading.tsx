@@ -10,11 +10,11 @@ import {FieldName, field_names, label_of, parse_field, shown_value} from '../bas
 import {count_text} from '../base/numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from '../base/parts';
 import {t} from '../base/texts';
-import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, revise, rows_to_save, save_upload, upload} from './upload';
+import {Preview, Refused, Row, Step, examine, file_bytes_max, invoice, name_of, revise, rows_to_save, save_upload, upload} from './upload';
 import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
-import {PutAside} from '../base/waiting';
-import {useSupply} from '../stock/purchase';
+import {PutAside, ShortBooks} from '../base/waiting';
+import {InvoiceTotal, SupplierField, useSupply} from '../stock/purchase';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
     return (
@@ -100,13 +100,13 @@ function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_note
         const others = Object.entries(remembered ?? {}).filter(([other, name]) => name !== column.name && !(is_price(field) && is_price(other)));
         read_with({...Object.fromEntries(others), [field || field_of(column)]: field && column.name});
     };
-    const invoice = header.coded_notes?.find(({code}) => code === 'invoice-prices');
+    const invoice_prices = header.coded_notes?.find(({code}) => code === 'invoice-prices');
     return (
         <>
-            {invoice && (
+            {invoice_prices && (
                 <Notice kind="warn">
-                    <p>{note_text(invoice)}</p>
-                    <div class="buttons"><button type="button" class="button" onClick={() => read_with({...remembered, price: invoice.value})}>{t.columns.selling_prices}</button></div>
+                    <p>{note_text(invoice_prices)}</p>
+                    <div class="buttons"><button type="button" class="button" onClick={() => read_with({...remembered, price: invoice_prices.value})}>{t.columns.selling_prices}</button></div>
                 </Notice>
             )}
             {doubts.map(doubt => (
@@ -234,6 +234,16 @@ function UnknownBooks({preview: {unknown}}: {preview: Preview}) {
     );
 }
 
+function InvoiceFields() {
+    const typed = invoice.use();
+    return (
+        <div class="row">
+            <SupplierField value={typed.supplier} hint={t.purchase.supplier_hint} change={supplier => { invoice.value = {...typed, supplier}; }} />
+            <Field name="note" label={t.delivery.note} hint={t.purchase.note_hint} value={typed.number} change={number => { invoice.value = {...typed, number}; }} />
+        </div>
+    );
+}
+
 /** These notes stand beside the button that saves. */
 const warnings = ['wrong-total', 'more-remarks', 'filtered-row', 'hidden-column', 'heading-currency', 'heading-period', 'heading-net', 'heading-no-delivery', 'price-period'];
 
@@ -249,6 +259,8 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     return (
         <>
             {lists_quantities(purpose) && !preview.correction && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
+            <InvoiceTotal totals={preview.totals ?? []} />
+            {!!preview.recount?.length && <ShortBooks books={preview.recount} why={t.imports.recount} />}
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={on => setAgreed(on ? preview : undefined)} />}
@@ -304,6 +316,7 @@ function Previewed({preview}: {preview: Preview}) {
             <CopiesOfOrders preview={preview} takes_stock={is_taken('stock')} />
             <Card>
                 {purpose === 'catalogue' && <FieldChoice preview={preview} chosen={chosen} choose={setChosen} />}
+                {purpose === 'delivery' && <InvoiceFields />}
                 <Replaces preview={preview} answers={upload.value!.answers} />
                 <Confirmation preview={preview} chosen={chosen} />
             </Card>
