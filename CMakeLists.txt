@@ -49,6 +49,7 @@ bookstore_layer(shop WITHOUT files NEEDS record base LIBRARIES absl::btree PRECO
 bookstore_layer(import FOLDER shop/files NEEDS shop record base LIBRARIES Boost::json ICU::i18n EXPAT::EXPAT LibXml2::LibXml2 PkgConfig::zip)
 bookstore_embed(import src/shop/files/columns/names.txt shop::files::names_text)
 bookstore_embed(import src/shop/files/words.txt shop::files::words_text)
+bookstore_embed(import src/shop/files/cards/card_names.txt shop::files::card_names_text)
 
 bookstore_layer(cluster  NEEDS rpc http net shop record base LIBRARIES Boost::program_options Boost::url ICU::i18n)
 bookstore_layer(protocol NEEDS replication consensus cluster rpc http net shop record base LIBRARIES Boost::json ICU::i18n PRECOMPILES protocol)

@@ -1,90 +1,17 @@
-// Lists, imports and changes gift cards.
+// Lists and changes gift cards.
 
 #include <random>
-#include <set>
 
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/protocol/gift_cards.hpp>
 
-#include "bookstorectl/imports/book_file.hpp"
+#include "bookstorectl/gift_cards/card_import.hpp"
 #include "bookstorectl/tills/money_requests.hpp"
-#include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
-
-/// Reads the cards that have a balance. An invalid line throws CommandFailed, which reveals no code.
-std::vector<roles::json::NewCard> read_card_file(const std::string& file, const std::string& encoding,
-                                                 int decimals) {
-    const auto column = [](const std::vector<shop::files::Cell>& cells, std::string_view name) {
-        const auto is_named = [&](const shop::files::Cell& cell) {
-            return base::lower_ascii(cell.text) == name;
-        };
-        return static_cast<std::size_t>(std::ranges::find_if(cells, is_named) - cells.begin());
-    };
-    shop::files::TextReader text(open_input(file), encoding);
-    shop::files::CsvReader rows(
-        text, [&](const auto& cells) -> std::size_t { return column(cells, "code") < cells.size() ? 2 : 0; });
-    const auto names = rows.next().value_or(shop::files::TextRecord()).cells;
-    const std::size_t code = column(names, "code"),
-                      balance = std::min(column(names, "balance"), column(names, "amount"));
-    if (std::max(code, balance) == names.size())
-        throw CommandFailed(file + ": its first line must name the columns code and balance");
-    std::vector<roles::json::NewCard> cards;
-    std::set<std::string> hashes;
-    std::uint64_t line = 0;
-    const auto refuse = [&](const std::string& problem) {
-        throw CommandFailed(file + ", line " + std::to_string(line) + ": " + problem +
-                            "; nothing was imported");
-    };
-    while (auto row = rows.next()) {
-        line = row->line;
-        if (!row->problem.empty() || row->cells.size() > names.size())
-            refuse("its cells do not fit the columns");
-        row->cells.resize(names.size());
-        const roles::json::NewCard card{
-            {{row->cells[code].text}, base::parse_amount(row->cells[balance].text, decimals).value_or(-1)},
-            true};
-        if (card.amount < 0 || card.amount > shop::amount_max)
-            refuse("the balance must be an amount such as 25.00");
-        if (const auto problem = card.problem()) refuse(*problem);
-        if (!hashes.insert(shop::CardCode::of(card.code).hash).second)
-            refuse("an earlier line has this code");
-        if (card.amount > 0) cards.push_back(card);
-        if (cards.size() > shop::GiftCard::count_max)
-            refuse("a shop has at most " + std::to_string(shop::GiftCard::count_max) + " cards");
-    }
-    return cards;
-}
-
-awaitable<int> import_cards(Context& context, std::string file, int decimals) {
-    std::int64_t added = 0, known = 0, unfit = 0, sum = 0;
-    const auto cards = read_card_file(file, context.options.setting("encoding").value_or(""), decimals);
-    for (const roles::json::NewCard& card : cards) {
-        co_await check_interruption(context);
-        auto request = request_to(http::Verb::post, "/v1/gift-cards", record::to_json(card));
-        request.headers.emplace_back("Idempotency-Key", context.random.uuid());
-        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-        if (response.status == 409 && response.body.contains(":card-code")) {
-            context.warn("left out the card that ends in " + shop::CardCode::of(card.code).last4 +
-                         ": its code is that of a book or of goods");
-            ++unfit;
-            continue;
-        }
-        const bool exists = response.status == 409 && response.body.contains(":card-exists");
-        if (!exists) require_success(response);
-        ++(exists ? known : added);
-        sum += exists ? 0 : card.amount;
-    }
-    if (context.json())
-        context.print_json({{"added", added}, {"amount", sum}, {"known", known}});
-    else
-        context.out << "added " << added << " with " << amount(sum, decimals) << " in all; " << known
-                    << " were known, and keep their balances\n";
-    co_return unfit == 0 ? 0 : 1;
-}
 
 awaitable<int> list_gift_cards(Context& context, int decimals) {
     roles::CardPage all{.gift_cards = {}, .next = shop::CardNumber{}};
@@ -143,10 +70,12 @@ awaitable<http::Response> send_card_action(Context& context, int decimals) {
 
 awaitable<int> work_on_cards(Context& context) {
     const std::vector<std::string>& words = context.options.arguments;
+    if (words.size() == 2 && words.front() == "import")
+        co_return co_await import_cards(context, words.back());
+    if (context.options.has("dry-run"))
+        throw UsageError("--dry-run: allowed only with gift-cards import FILE");
     const int decimals = co_await fetch_decimals(context.shop);
     if (words.empty()) co_return co_await list_gift_cards(context, decimals);
-    if (words.front() == "import" && words.size() == 2)
-        co_return co_await import_cards(context, words.back(), decimals);
     if (words.front() == "release" && words.size() == 1) {
         auto request = request_to(http::Verb::post, "/v1/gift-card-releases", "{}");
         co_await send_with_key(context, std::move(request));
@@ -165,6 +94,9 @@ constexpr CommandOption gift_cards_options[] = {
     {"code", "CODE", "The code of a preprinted card. Without it, the command makes one."},
     {"method", "METHOD", "How a balance is paid out. The default is cash."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
+    {"dry-run", "", "Only shows what an import would change."},
+    {"update", "", "Imported cards take the file's balance, unless used here."},
+    {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ncode=Number,balance=Rest."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
     till_option,
     confirm_option,
@@ -200,8 +132,12 @@ const Command gift_cards_command{
         "  balance CODE   shows a card's number and balance\n"
         "  pay-out CARD   pays --amount of its balance out. A held card needs --confirm=restored-card.\n"
         "These need an owner's credential when the shop has one:\n"
-        "  import FILE    adds the cards of a former system, from CSV with the columns code and balance.\n"
-        "                 Known codes keep their balances, so the import can be repeated.\n"
+        "  import FILE    adds the cards of a former system, from CSV, xlsx or JSON with a code and a "
+        "balance.\n"
+        "                 A repetition adds no money. If a known card differs, nothing changes without\n"
+        "                 --update. Cards that are disabled, expired or in another currency are left out;\n"
+        "                 at most 100 are named for each reason. --columns also takes status, active,\n"
+        "                 disabled, expires, spent and currency; an empty NAME ignores that column.\n"
         "  issue          makes a card of --amount as a present\n"
         "  correct CARD   adds --amount to its balance\n"
         "  replace CARD   moves the balance of a lost card to a new code\n"

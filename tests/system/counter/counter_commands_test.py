@@ -99,6 +99,43 @@ class CounterCommands(unittest.TestCase):
         self.assertIn('add --void', self.ctl('undo 4', status=1))
         self.follow(('undo 4 --void', 'state +void\n'))
 
+    def test_a_trial_import_of_gift_cards_is_corrected_by_the_final_one(self) -> None:
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+
+        def cards(*rows):
+            return '\n'.join(['Code,Amount,Balance,Status', *(f'MANY-{i:04},1.00,1.00,' for i in range(600)), *rows])
+
+        def outstanding():
+            return json.loads(self.ctl('--output=json gift-cards'))['outstanding']
+
+        trial = cards(*(f'FORMER-{i},80.00,50.00,active' for i in range(1, 5)), 'Total,920.00,800.00')
+        self.assertIn('would add 604 with 800.00', self.ctl('gift-cards import - --dry-run', trial))
+        self.assertIn('--dry-run', self.ctl('gift-cards issue --amount=5.00 --dry-run', status=2))
+        self.assertEqual(0, outstanding())
+        for expected in [604, 80000, 0, 1], [0, 0, 604, 1]:
+            report = json.loads(self.ctl('--output=json gift-cards import -', trial))
+            self.assertEqual(expected, [report[name] for name in ('added', 'amount', 'known', 'left_out')])
+        self.ctl('counter 1 --pay=gift_card=FORMER-4')
+
+        final = cards('FORMER-1,80.00,20.00,active', 'FORMER-2,80.00,0.00,active', 'FORMER-3,80.00,50.00,disabled',
+                      'FORMER-4,80.00,45.00,active', 'FORMER-5,7.00,7.00,active', '9780131103627,9.00,9.00,active')
+        told = self.ctl('gift-cards import -', final, status=1)
+        self.assertRegex(told, r'(?s)line 602: .*MER1 has 50.00 .* 20.00.*MER2.*MER3.*MER4.*3627.*nothing was changed')
+        self.assertNotIn('FORMER', told)
+        self.assertEqual(78200, outstanding())
+        for _ in range(2):
+            self.assertRegex(self.ctl('gift-cards import - --update', final, status=1), 'MER4 .*refused')
+            self.assertEqual(60000 + 2000 + 3200 + 700, outstanding())
+        self.follow(('audit', 'clean'))
+
+        told = self.ctl('gift-cards import - --columns=balance=Amount', cards().replace(',1.00,1', ',2.00,1'), status=1)
+        self.assertEqual(100, told.count('2.00 in the file'))
+        self.assertIn('only the first 100', told)
+        too_many = 'code,balance\n' + ''.join(f'MORE-{i:05},1\n' for i in range(100_000 - 604))
+        self.assertIn('at most 100000 cards; nothing was imported', self.ctl('gift-cards import -', too_many, status=1))
+        self.assertEqual(65900, outstanding())
+
     def test_tills_and_gift_cards_outlast_a_crash(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
         self.shop.start()
