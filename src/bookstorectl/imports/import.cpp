@@ -89,6 +89,11 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
         throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
                             "--rows=LINE=skip leaves a row out" +
                             (importer.corrects() ? ", as if its copies had not come" : ""));
+    if (report.doubted_prices > 0 && !dry && !confirms(options, "purchase-price"))
+        throw CommandFailed("nothing was changed: the purchase price is above the selling price in " +
+                            quantity_of(report.doubted_prices, "row", "rows") +
+                            ". Correct the file, name a column of line totals with "
+                            "--columns=purchase_total=NAME, or add --confirm=purchase-price");
     co_await importer.read_earlier();
 
     std::string failure;

@@ -141,6 +141,7 @@ constexpr CommandOption import_options[] = {
     {"fields", "FIELD,...", "Known books take only these fields, e.g. price,stock."},
     {"rows", "LINE=ANSWER,...", "Skips a line, or takes its doubtful price: 2=skip,7=take."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
+    confirm_option,
     {"undo", "", "Undoes the last import, or the one with the given ID."},
     {"list", "", "Lists the last imports."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},

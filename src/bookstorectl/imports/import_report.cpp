@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cmath>
 #include <ranges>
 #include <utility>
 
@@ -125,6 +126,8 @@ boost::json::object difference_json(const BookDifference& one) {
 std::string show_surprise(const std::string& surprise, const Book& row, const shop::ImportResult& result,
                           int decimals, shop::Purpose purpose) {
     namespace is = shop::surprise;
+    if (surprise == is::purchase_price)
+        return "the purchase price is above the selling price, which needs --confirm=purchase-price";
     const Book& former = result.former.values;
     const bool is_new = result.item == ItemId{};
     const std::string book =
@@ -156,7 +159,41 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
     return book + ": " + surprise;
 }
 
+std::int64_t total_of(const ImportReport& report) {
+    double sum = report.costs.sum;
+    for (const Book& book : report.booked)
+        if (const auto found = report.costs.of_own_price.find(book.id);
+            found != report.costs.of_own_price.end())
+            sum += found->second * static_cast<double>(book.cost);
+    return std::llround(std::min(sum, 1e18));
+}
+
+/// A line to compare with the invoice. Empty if the file has no purchase prices.
+std::string show_total(const ImportReport& report) {
+    const DeliveryCosts& costs = report.costs;
+    if (costs.priced == 0) return "";
+    return "total of the delivery: " + amount(total_of(report), report.decimals) +
+           (costs.discounted > 0 ? ", with any tax that the list prices include" : "") +
+           (costs.unpriced > 0 ? ", and " + quantity_of(costs.unpriced, "copy", "copies") + " without a price"
+                               : "") +
+           "\n";
+}
+
 } // namespace
+
+void DeliveryCosts::add(const shop::BookRow& row, ItemId item) {
+    const auto copies = static_cast<std::uint64_t>(row.book.stock);
+    const auto exact = shop::purchase_sum(row);
+    (exact || row.purchase_discount > 0 ? priced : unpriced) += copies;
+    sum += static_cast<double>(exact.value_or(0));
+    if (row.purchase_discount == 0) return;
+    discounted += copies;
+    const double share = 1 - static_cast<double>(row.purchase_discount) / 100'000;
+    if (row.book.cost > 0 && !row.keeps_cost)
+        sum += static_cast<double>(copies) * std::round(share * static_cast<double>(row.book.cost));
+    else
+        of_own_price[item] += static_cast<double>(copies) * share;
+}
 
 std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purpose,
                          const std::map<std::string, std::string>& chosen) {
@@ -199,6 +236,7 @@ void ChangedBooks::add(const std::vector<std::string>& changed) {
 
 void ImportReport::note_surprises(const shop::BookRow& row, const shop::ImportResult& result) {
     for (const std::string& surprise : result.surprises) {
+        if (surprise == shop::surprise::purchase_price) ++doubted_prices;
         if (surprises.size() < problems_max)
             surprises.push_back(
                 {row.line, surprise, show_surprise(surprise, row.book, result, decimals, purpose)});
@@ -280,6 +318,7 @@ void ImportReport::count_copies(const shop::BookRow& row, const shop::ImportResu
     if (purpose == shop::Purpose::delivery && row.book.stock == 0) return;
     const bool is_new = result.result == shop::import_result::added;
     copies += static_cast<std::uint64_t>(row.book.stock);
+    if (purpose == shop::Purpose::delivery) costs.add(row, result.item);
     if (is_new) ++added;
     if (result.result == shop::import_result::updated) ++updated.count;
     if (result.reason == "repeated") {
@@ -386,7 +425,8 @@ std::string ImportReport::text(const Style& style) const {
         return out + *corrections + quantity_of(booked.size(), "book", "books") +
                (kind == Kind::import ? " corrected\n" : " would be corrected; nothing was changed\n");
     const char* verb = purpose == shop::Purpose::count ? " counted" : " added";
-    out += quantity_of(copies, "copy", "copies") + " of " + quantity_of(booked.size(), "book", "books");
+    out += show_total(*this) + quantity_of(copies, "copy", "copies") + " of " +
+           quantity_of(booked.size(), "book", "books");
     out += kind == Kind::import ? verb : std::string(" would be") + verb;
     if (added > 0) out += ", with " + quantity_of(added, "new title", "new titles");
     if (repeats_key) out += ", counting the earlier run with this key";
@@ -420,6 +460,7 @@ boost::json::object ImportReport::json() const {
     if (!taken.empty()) out["taken_from_orders"] = boost::json::parse(record::to_json(taken));
     if (!put_aside.empty()) out["put_aside"] = boost::json::parse(record::to_json(put_aside));
     if (purpose == shop::Purpose::prices) out["unknown"] = unknown;
+    if (costs.priced > 0) out["purchase_total"] = total_of(*this);
     if (lists_quantities(purpose)) {
         out["books"] = boost::json::parse(record::to_json(booked));
         return out;

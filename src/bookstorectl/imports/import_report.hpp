@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// The outcome of an import or of its preview, as text and as JSON. No I/O. Only `booked` and
-/// `put_aside` grow with the rows.
+/// The outcome of an import or of its preview, as text and as JSON. No I/O. Only `booked`, `costs`
+/// and `put_aside` grow with the rows.
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -40,6 +40,15 @@ struct BookDifference {
     bool taken = false; ///< the import would take the file's values
 };
 
+/// What the lines of a delivery cost.
+struct DeliveryCosts {
+    double sum = 0;                        ///< in the smallest unit
+    std::map<ItemId, double> of_own_price; ///< the multiples of the shop's prices that discounts leave
+    std::uint64_t priced = 0, unpriced = 0, discounted = 0; ///< copies; the priced include the discounted
+
+    void add(const shop::BookRow& row, ItemId item);
+};
+
 struct ImportReport {
     static constexpr std::size_t problems_max = 1'000, books_max = 5, differences_max = 10;
 
@@ -61,6 +70,8 @@ struct ImportReport {
     std::uint64_t unknown = 0;      ///< books of a price list that the shop does not have
     std::uint64_t copies = 0;       ///< of a delivery or a count
     std::vector<shop::Book> booked; ///< its books, with their stock afterwards
+    DeliveryCosts costs;
+    std::uint64_t doubted_prices = 0; ///< rows that need the confirmation purchase-price
     std::vector<shop::PutAside> put_aside, taken;
     std::optional<std::string> corrections; ///< of a corrected delivery: a line for each book
     ChangedBooks updated, kept;

@@ -61,6 +61,12 @@ bool takes_values(const Options& options) {
     return options.has("update") || options.has("update-stock") || options.has("fields");
 }
 
+bool confirms(const Options& options, std::string_view question) {
+    std::vector<std::string> questions;
+    boost::split(questions, options.setting("confirm").value_or(""), [](char c) { return c == ','; });
+    return std::ranges::contains(questions, question);
+}
+
 Progress progress_of(Context& context) {
     return {context.live() ? context.out : context.err, context.live(), context.scheduler.now()};
 }
@@ -121,13 +127,17 @@ awaitable<void> Importer::preview_differences() {
         const ItemId item = one.match.value_or(ItemId{});
         if (item == ItemId{}) // a new title
             corrected_.push_back(std::move(one));
-        else if (const auto [total, is_first] = totals.try_emplace(item, one.row); !is_first)
-            total->second.book.stock += one.row.book.stock;
+        else if (const auto [total, is_first] = totals.try_emplace(item, one.row);
+                 !is_first && !shop::add_copies(total->second, one.row))
+            throw CommandFailed("lines " + std::to_string(total->second.line) + " and " +
+                                std::to_string(one.row.line) +
+                                " give one book on different terms; a correction needs a purchase price or a "
+                                "total in both");
     }
     for (const auto& booked : replaced_.copies)
         totals.try_emplace(booked.first);
     for (auto& [item, row] : totals) {
-        const bool has_price = row.book.purchase_price || row.purchase_discount > 0;
+        const bool has_price = row.book.purchase_price || row.purchase_total || row.purchase_discount > 0;
         if (row.book.stock == replaced_.copies[item] && !has_price) continue;
         if (row.members.empty()) row.members.emplace_back("stock");
         corrected_.push_back({row, record::to_json(shop::to_patch(row)), item, replaced_.copies[item]});
@@ -169,6 +179,7 @@ awaitable<void> Importer::save(CatalogFile rows, std::uint64_t total) {
     report_.added = 0;
     report_.updated = {};
     report_.copies = 0;
+    report_.costs = {};
     report_.booked.clear();
     report_.put_aside.clear();
     report_.taken.clear();
@@ -332,13 +343,14 @@ http::ClientRequest Importer::request_for(std::span<const Waiting> batch) {
     request.body.back() = ']';
     request.body += R"(,"import":)" + decimal(report_.import) + R"(,"counted":)" + record::to_json(counted_) +
                     R"(,"matches":)" + record::to_json(matches);
+    if (saving_) add_confirmation(context_, request);
     if (saving_ && !corrects() && report_.purpose == shop::Purpose::delivery &&
         batch.front().row.number == first_saved_) {
         // An explicit --key marks this as a new delivery, so confirm that it repeats an earlier one.
-        if (context_.options.has("key") && !context_.options.has("confirm") &&
+        if (context_.options.has("key") && !confirms(context_.options, "repeated-delivery") &&
             shop::same_delivery(earlier_, checksums_))
-            request.target += "?confirm=repeated-delivery";
-        add_confirmation(context_, request);
+            request.target +=
+                context_.options.has("confirm") ? ",repeated-delivery" : "?confirm=repeated-delivery";
         const auto last = std::min<std::ptrdiff_t>(std::ssize(checksums_), ImportBooks::checksums_max);
         if (checksums_.size() > 1)
             request.body +=

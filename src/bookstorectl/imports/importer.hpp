@@ -19,6 +19,8 @@ inline constexpr std::uint64_t rows_between_signals = 250;
 
 /// Whether the options let a catalogue file change the books that the shop already has.
 bool takes_values(const Options& options);
+/// Whether --confirm names the question.
+bool confirms(const Options& options, std::string_view question);
 Progress progress_of(Context& context);
 
 /// Previews all rows of a file, and then sends those that change something, each with the book that the

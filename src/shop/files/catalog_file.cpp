@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cmath>
 #include <deque>
 #include <system_error>
 
@@ -79,25 +78,16 @@ bool is_used_copy(const BookRow& row) {
     return !row.book.condition.empty() && row.book.stock <= 1 && id_key(row).empty();
 }
 
-/// Gives `first` the mean purchase price or discount of both rows' copies. Unless both rows have a price or
-/// both a discount, the row with more copies decides: a free copy must not make the others free.
-void join_purchases(BookRow& first, const BookRow& row) {
-    const auto mean = [&](std::int64_t one, std::int64_t other) -> std::int64_t {
-        const auto copies = static_cast<double>(std::max<std::int64_t>(first.book.stock + row.book.stock, 1));
-        return one +
-               std::llround(static_cast<double>(other - one) * static_cast<double>(row.book.stock) / copies);
-    };
-    if (first.book.purchase_price && row.book.purchase_price) {
-        first.book.purchase_price = mean(*first.book.purchase_price, *row.book.purchase_price);
-    } else if (first.purchase_discount > 0 && row.purchase_discount > 0) {
-        first.purchase_discount = mean(first.purchase_discount, row.purchase_discount);
-    } else if (row.book.stock > first.book.stock) {
-        first.book.purchase_price = row.book.purchase_price;
-        first.purchase_discount = row.purchase_discount;
-        std::erase(first.members, "purchase_price");
-        if (std::ranges::count(row.members, "purchase_price") > 0)
-            first.members.emplace_back("purchase_price");
-    }
+void set_purchase_price(BookRow& row, std::optional<std::int64_t> price) {
+    row.book.purchase_price = price;
+    std::erase(row.members, "purchase_price");
+    if (price) row.members.emplace_back("purchase_price");
+}
+
+/// The purchase price of one copy, rounded; else 0.
+std::int64_t unit_price(const BookRow& row) {
+    const std::int64_t copies = std::max<std::int64_t>(row.book.stock, 1);
+    return row.book.purchase_price.value_or((2 * row.purchase_total.value_or(0) + copies) / (2 * copies));
 }
 
 /// An estimate, which adding copies does not change.
@@ -132,7 +122,9 @@ private:
     /// Remembers `key`.
     bool was_seen(const std::string& key);
     void drop_repeated_sku(BookRow& row);
-    bool add_to_earlier(const BookRow& row, const std::string& key);
+    /// `apart`: the row repeats a book on other terms, and the shop books both rows.
+    enum class Joining { none, added, apart };
+    Joining add_to_earlier(const BookRow& row, const std::string& key);
 
     const CatalogFileOptions& options_;
     files::Notes& notes_;
@@ -166,16 +158,16 @@ void Repeats::drop_repeated_sku(BookRow& row) {
     std::erase(row.members, "sku");
 }
 
-bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
+Repeats::Joining Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
     const auto found = by_key_.find(key);
-    if (found == by_key_.end()) return false;
+    if (found == by_key_.end()) return Joining::none;
     BookRow& first = *found->second;
     Book like_first = row.book;
     std::tie(like_first.id, like_first.stock, like_first.purchase_price) =
         std::tie(first.book.id, first.book.stock, first.book.purchase_price);
     if (!adds_up() &&
         !(options_.purpose == Purpose::catalogue && is_used_copy(row) && like_first == first.book))
-        return false;
+        return Joining::none;
     const auto agree = [](const std::string& a, const std::string& b) {
         return a.empty() || b.empty() || a == b;
     };
@@ -184,19 +176,25 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
          !agree(base::lower_ascii(first.book.title), base::lower_ascii(row.book.title))) ||
         (!lists_quantities(options_.purpose) && first.book.cost != row.book.cost) ||
         first.book.stock + row.book.stock > amount_max)
-        return false;
+        return Joining::none;
     if (lists_quantities(options_.purpose) || first.book.listed == row.book.listed) {
-        join_purchases(first, row);
-        first.book.stock += row.book.stock;
+        if (!add_copies(first, row)) {
+            if (options_.purpose == Purpose::delivery) return Joining::apart;
+            if (const std::int64_t price = std::max(unit_price(first), unit_price(row)); price > 0)
+                set_purchase_price(first, price); // only one of the rows has a price
+            first.purchase_total.reset();
+            first.book.stock += row.book.stock;
+        }
     } else if (row.book.listed) { // only the copies that are for sale count
         first.book.stock = row.book.stock;
         first.book.listed = true;
+        first.purchase_total = row.purchase_total;
     }
     if (row.book.stock > 0 && std::ranges::count(first.members, "stock") == 0)
         first.members.emplace_back("stock");
     notes_.count("rows-summed", row.line, "the copies are added to those of an earlier row about the book",
                  row.book.title);
-    return true;
+    return Joining::added;
 }
 
 /// For a row that repeats a book in a price list: nothing tells which of two prices is right.
@@ -226,11 +224,13 @@ void Repeats::push(BookRow row) {
     const bool is_compared = row.problems.empty() && options_.merges_repeats && !row.if_known;
     const std::string id = is_compared && holds_rows() ? id_key(row) : "",
                       identity = is_compared ? identity_of(row.book) : "";
-    if (add_to_earlier(row, id) || add_to_earlier(row, identity)) return;
+    Joining joining = add_to_earlier(row, id);
+    if (joining == Joining::none) joining = add_to_earlier(row, identity);
+    if (joining == Joining::added) return;
     const bool repeats =
         was_seen(identity) &&
         (id_key(row).empty() || (!row.book.isbn.empty() && !lists_quantities(options_.purpose)));
-    if (was_seen(id) || repeats) row.problems.push_back(repetition_of(row));
+    if ((was_seen(id) || repeats) && joining == Joining::none) row.problems.push_back(repetition_of(row));
     if (options_.purpose == Purpose::prices && row.problems.size() == 1 &&
         row.problems[0].code.starts_with("repeated"))
         refuse_two_prices(row);
@@ -288,6 +288,35 @@ std::string to_string(const RowProblem& problem) {
     return "line " + std::to_string(problem.line) + ": " + problem.reason;
 }
 
+std::optional<std::int64_t> purchase_sum(const BookRow& row) {
+    std::int64_t sum = 0;
+    if (row.purchase_total || !row.book.purchase_price) return row.purchase_total;
+    return __builtin_mul_overflow(*row.book.purchase_price, row.book.stock, &sum) || sum > amount_max
+               ? std::nullopt
+               : std::optional(sum);
+}
+
+bool add_copies(BookRow& first, const BookRow& row) {
+    const auto one = purchase_sum(first), other = purchase_sum(row);
+    const bool has_same_terms = !first.purchase_total && !row.purchase_total &&
+                                first.book.purchase_price == row.book.purchase_price &&
+                                first.purchase_discount == row.purchase_discount &&
+                                (row.purchase_discount == 0 || first.book.cost == row.book.cost);
+    if (first.book.stock == 0 && row.book.stock > 0) {
+        set_purchase_price(first,
+                           row.book.purchase_price ? row.book.purchase_price : first.book.purchase_price);
+        first.purchase_total = row.purchase_total;
+        first.purchase_discount = row.purchase_discount;
+    } else if (row.book.stock > 0 && !has_same_terms) {
+        if (!one || !other || *one + *other > amount_max) return false;
+        // The book gets the price of the last copies that were not free.
+        set_purchase_price(first, unit_price(*other > 0 ? row : first));
+        first.purchase_total = *one + *other;
+    }
+    first.book.stock += row.book.stock;
+    return true;
+}
+
 RowProblem repetition_of(const BookRow& row) {
     return {row.line, "",
             std::string("repeats the book of an earlier row; if it is another book, give it ") +
@@ -314,6 +343,8 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
         patch.values.purchase_discount = csv_price(row.purchase_discount, 3);
         patch.members.emplace_back("purchase_discount");
     }
+    patch.values.purchase_total = row.purchase_total;
+    if (row.purchase_total) patch.members.emplace_back("purchase_total");
     patch.values.exported = row.exported;
     if (row.exported != 0) patch.members.emplace_back("exported");
     return patch;

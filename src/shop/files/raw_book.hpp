@@ -25,7 +25,8 @@ struct Remark {
     static constexpr std::size_t bytes_max = 200;
     /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In another
     /// column: "pack" or "carton" if the quantity may count those, "detail" if it has a Column::kind, "odd"
-    /// unless the value is Column::usual, else empty.
+    /// unless the value is Column::usual, else empty. "amount" if a delivery's line does not add up, and
+    /// "unfollowed" for a cell of an export that changes an amount.
     Field role;
     std::string column, text;
     bool is_constant = false; ///< all sampled rows have this text in this column

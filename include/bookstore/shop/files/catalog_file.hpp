@@ -140,7 +140,8 @@ struct CatalogFileOptions {
     /// It decides what the columns mean. Every purpose but a catalogue implies `partial`.
     Purpose purpose = Purpose::catalogue;
     /// Rows with one identity_of() add up if they are quantities, shelves or equal used copies. Other such
-    /// rows get the problem "repeated", except distant ones in a price list, which the shop compares.
+    /// rows get the problem "repeated", except distant ones in a price list, which the shop compares. A
+    /// delivery's rows stay apart if add_copies() cannot join them.
     bool merges_repeats = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;
@@ -175,9 +176,9 @@ struct BookRow {
     /// The product form of ONIX, such as "Paperback": the variant of a new book. It takes no part in
     /// matching.
     std::string form{};
-    std::int64_t purchase_discount =
-        /// In thousandths of a percent. 0 if it is unknown, or if the row has a purchase price.
-        0;
+    /// In thousandths of a percent. 0 if it is unknown, or if the row has a purchase price or total.
+    std::int64_t purchase_discount = 0;
+    std::optional<std::int64_t> purchase_total{}; ///< ImportedBook::purchase_total
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
     bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.
@@ -185,6 +186,12 @@ struct BookRow {
     /// or it has an unreadable price in a price list.
     bool if_known = false;
 };
+
+/// The sum that the row's copies have cost. Nothing if it has only a discount, or no purchase price.
+std::optional<std::int64_t> purchase_sum(const BookRow& row);
+/// Adds the copies of `row` and their cost to `first`. Returns false and changes nothing if one row cannot
+/// give the exact cost of both, as with two discounts.
+bool add_copies(BookRow& first, const BookRow& row);
 
 /// The problem "repeated".
 RowProblem repetition_of(const BookRow& row);

@@ -45,7 +45,7 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if (role == "total" || (is_delivery && role != "detail" && text.starts_with('-') && is_figure(text) &&
                             digits > 2)) // a credit
         return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? open : nothing;
-    if (is_among(role, "title text pack")) return other_paper; // such as a credit note
+    if (is_among(role, "title text pack amount unfollowed")) return other_paper; // such as a credit note
     if (role == "carton") return doubtful;
     if (role == "heading") return text.ends_with(':') && says_not_delivered(text) ? missing : doubtful;
     if (options.purpose == Purpose::prices &&
@@ -108,6 +108,10 @@ std::string answer_for(const CatalogFileOptions& options, const std::string& key
 /// A book that lacks a recount may have been counted once.
 bool is_other_count(const Remark& remark) {
     return remark.role == "other-count" && remark.text != "-";
+}
+
+bool is_about_money(const Remark& remark) {
+    return is_among(remark.role, "amount unfollowed");
 }
 
 /// Sets RowRemark::text, and the outcome that the row has without an answer.
@@ -192,6 +196,17 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
         book.refuse("unclear-text", "",
                     shown(row.text) + " may concern other rows; check them, and then add --rows=" + line +
                         "=skip",
+                    row.text);
+    } else if (const auto doubt = std::ranges::find_if(book.remarks, is_about_money);
+               row.outcome == "asked" && doubt != book.remarks.end()) {
+        const bool is_amount = doubt->role == "amount";
+        book.refuse(is_amount ? "unclear-amount" : "unclear-column", "",
+                    (is_amount ? "the amounts leave open what the line costs ("
+                               : "the shop cannot follow this tax or price (") +
+                        row.text + "); answer with --rows=" + line + "=take or --rows=" + line + "=skip" +
+                        (is_amount ? ". `take` takes the total, or else the net price; "
+                                     "--columns=purchase_price=NAME chooses a column for all lines"
+                                   : ""),
                     row.text);
     } else if (row.outcome == "asked" && !is_price) { // only the shop knows whether a price would change
         book.refuse("unclear-status", "stock",
@@ -347,7 +362,9 @@ void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& note
             book.remarks.push_back({"detail", std::string(field), excerpt(text, Remark::bytes_max)});
     if (options.purpose == Purpose::delivery && book.has("version"))
         book.remarks.push_back({"title", "", "the shop's own export"});
-    if (options.purpose != Purpose::catalogue || !options.rows.empty()) take_answer(book, options, notes);
+    if (options.purpose != Purpose::catalogue || !options.rows.empty() ||
+        std::ranges::any_of(book.remarks, is_about_money))
+        take_answer(book, options, notes);
 }
 
 } // namespace bookstore::shop::files

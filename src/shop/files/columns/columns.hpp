@@ -58,6 +58,13 @@ struct Rival {
     bool has_value = false, differs = false, is_computed = true; ///< in the rows so far
 };
 
+/// A condition of names.txt on the cells of another system's export, and its effect.
+struct ExportRule {
+    std::string_view effect, condition;
+};
+/// In the order of names.txt.
+std::vector<ExportRule> rules_of(std::string_view system);
+
 /// The first rows below a header.
 using Sample = std::vector<const TextRecord*>;
 
@@ -70,8 +77,11 @@ struct Columns {
     std::vector<Rival> rivals;
     std::vector<Column> remarks;            ///< by Remark::role; none in a catalogue
     std::vector<Column> possible_purchases; ///< unused columns that may hold what the shop pays
-    bool keeps_cost = false;                ///< the price is an invoice's
-    bool has_cents_only = false;            ///< the prices are whole numbers that are too high for books
+    /// The columns that show what a delivery's line costs. Their fields are "list" for a selling price, "net"
+    /// for a price that the shop may pay, "plain" for any other price, "discount", "tax" and "ordered".
+    std::vector<Column> amounts;
+    bool keeps_cost = false;     ///< the price is an invoice's
+    bool has_cents_only = false; ///< the prices are whole numbers that are too high for books
     bool is_delivery = false;
     bool confirms = false; ///< the user has named the only column of quantities, which answers remarks
 
@@ -91,7 +101,10 @@ struct Columns {
     bool identify_books() const { return have_isbn() || find("id") || find("sku") || find("title"); }
     bool have_isbn() const { return find("isbn") != nullptr || find("barcode") != nullptr; }
 
+    // In purchase.cpp.
     void take_purchase_prices(const Sample& rows, const CatalogFileOptions& options);
+    /// Leaves in `book` only the purchase cells that its amounts bear out, or adds a remark that asks.
+    void settle_purchase(const TextRecord& row, const CatalogFileOptions& options, RawBook& book) const;
 
     // In rivals.cpp.
     void take_only_quantity(const Sample& rows, const CatalogFileOptions& options);

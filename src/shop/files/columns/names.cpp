@@ -18,6 +18,7 @@ struct NameTable {
     std::vector<std::pair<std::string, std::string>> lists = lists_in(names_text);
     std::unordered_map<std::string, std::pair<Field, std::size_t>> names; ///< field and rank, by "SYSTEM KEY"
     std::unordered_map<std::string_view, Sense> words;
+    std::multimap<std::string_view, ExportRule> rules; ///< by the system, in lower case
 
     NameTable() {
         for (const auto& [head, entries] : lists) {
@@ -31,6 +32,8 @@ struct NameTable {
             for (const std::string_view key : split(entries, " "))
                 if (parts[0] == "word")
                     words.emplace(key, sense);
+                else if (parts[0] == "rule")
+                    rules.emplace(parts[1], ExportRule{parts[2], key});
                 else
                     names.try_emplace((std::string(parts.size() > 1 ? parts[0] : "") += ' ') += key,
                                       parts.back() == "-" ? "" : parts.back(), names.size() + 1);
@@ -187,6 +190,11 @@ void Column::look_up_purchase(bool is_delivery) {
     if (found == name_table().names.end() && is_delivery) found = name_table().names.find("delivery " + key);
     field = "";
     if (found != name_table().names.end()) std::tie(field, rank) = found->second;
+}
+
+std::vector<ExportRule> rules_of(std::string_view system) {
+    const auto [first, end] = name_table().rules.equal_range(lower_ascii(system));
+    return std::ranges::subrange(first, end) | std::views::values | std::ranges::to<std::vector>();
 }
 
 std::string_view system_of(const std::vector<Column>& columns) {

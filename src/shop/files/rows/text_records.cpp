@@ -16,6 +16,11 @@ constexpr std::size_t buffer_bytes = 64u << 10;
 constexpr auto binary_formats = std::to_array<std::pair<std::string_view, const char*>>(
     {{"%PDF-", "a PDF document"},
      {"\xd0\xcf\x11\xe0", "an Excel 97 workbook or a workbook with a password"},
+     {"\xff\xd8\xff", "a JPEG picture"},
+     {"\x89PNG", "a PNG picture"},
+     {"GIF8", "a GIF picture"},
+     {"RIFF", "a picture or a recording"},
+     {"7z\xbc\xaf", "compressed with 7-Zip"},
      {"\x1f\x8b", "compressed with gzip"}});
 
 UConverter* open_converter(const std::string& encoding) {
@@ -42,27 +47,42 @@ std::string declared_encoding(std::string_view bytes) {
     return name == "iso-8859-1" ? "windows-1252" : name; // as Windows programs mean it
 }
 
-/// The error for the byte at `at`. It shows the text around that byte in the usual encodings.
+/// The text around the byte at `at`, and further words that have other bytes beyond ASCII.
+std::string telling_sample(std::string_view bytes, std::size_t at) {
+    constexpr std::size_t context_bytes = 40;
+    const std::size_t first = std::max(bytes.find_last_of("\r\n>", at) + 1, at - std::min(at, context_bytes));
+    std::string sample(
+        bytes.substr(first, std::min(bytes.find_first_of("\r\n<", at), at + context_bytes) - first));
+    const auto is_new = [&](char c) { return (c & 0x80) != 0 && !sample.contains(c); };
+    for (const std::string_view word : split(bytes.substr(at), " ,;\t\r\n<>\""))
+        if (!sample.contains('\0') && sample.size() + word.size() < 4 * context_bytes &&
+            std::ranges::any_of(word, is_new))
+            (sample += ' ') += word;
+    return sample;
+}
+
+/// The error for the byte at `at`. It shows a sample in each usual encoding that reads it differently.
 CatalogFileError encoding_error(std::uint64_t line, const char* wanted, std::string_view bytes,
                                 std::size_t at) {
-    constexpr std::size_t context_bytes = 40, shown_max = 3;
-    const std::size_t first = std::max(bytes.find_last_of("\r\n>", at) + 1, at - std::min(at, context_bytes));
-    bytes = bytes.substr(first, std::min(bytes.find_first_of("\r\n<", at), at + context_bytes) - first);
+    constexpr std::size_t shown_max = 3, shown_bytes_max = 300;
+    const std::string sample = telling_sample(bytes, at);
     std::vector<EncodedText> readings;
-    std::vector<std::string> options;
+    std::vector<std::string> options, others;
     for (const std::string_view name : split(word_list("encodings"), " ")) {
         std::string text;
-        icu::UnicodeString(bytes.data(), static_cast<std::int32_t>(bytes.size()), std::string(name).c_str())
+        icu::UnicodeString(sample.data(), static_cast<std::int32_t>(sample.size()), std::string(name).c_str())
             .toUTF8String(text);
-        readings.push_back({std::string(name), excerpt(text, 3 * context_bytes)});
-        options.push_back(readings.size() > shown_max
-                              ? std::string(name)
-                              : "--encoding=" + std::string(name) + " reads '" + readings.back().text + "'");
+        text = excerpt(text, shown_bytes_max);
+        const bool is_new = !std::ranges::contains(readings, text, &EncodedText::text);
+        if (is_new) readings.push_back({std::string(name), text});
+        if (is_new && options.size() < shown_max)
+            options.push_back("--encoding=" + std::string(name) + " reads '" + text + "'");
+        else
+            others.emplace_back(name);
     }
     CatalogFileError error("line " + std::to_string(line) + " is not " + wanted +
                                "; save the file as \"CSV UTF-8\", or name its encoding: " +
-                               join({options.begin(), options.begin() + shown_max}, ", ") + "; others are " +
-                               join({options.begin() + shown_max, options.end()}, ", "),
+                               join(options, ", ") + "; others are " + join(others, ", "),
                            "encoding");
     error.encodings = std::move(readings);
     return error;

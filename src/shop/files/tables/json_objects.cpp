@@ -224,6 +224,7 @@ private:
         book = columns.empty_book(row);
         for (const Column& column : columns.taken)
             take_member(column, row.cells[column.index], book);
+        columns.settle_purchase(row, options_, book);
         if (book.currency.empty()) book.currency = book.text("currency");
         // The shop's own JSON has `purchase_price` in the smallest unit. Without `cost` or `price`, the unit
         // of a whole number is unknown, so leave the number out.

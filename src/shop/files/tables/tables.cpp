@@ -33,7 +33,7 @@ public:
           rows_(std::move(rows)),
           sheets_(std::move(sheets)),
           notes_(notes),
-          mapper_(columns_, notes) {
+          mapper_(columns_, options, notes) {
         read_header();
     }
 

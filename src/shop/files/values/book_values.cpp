@@ -1,6 +1,7 @@
 #include "shop/files/values/book_values.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 #include <bookstore/platform/base/money.hpp>
 
@@ -288,28 +289,35 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
     return value;
 }
 
-/// Uses the first that the row has: the purchase price, the line's total, the discount, or the net price. The
-/// net price comes last because some suppliers still take the discount off it.
+/// Uses the first that the row has: the line's total, the purchase price, the discount, or the net price. A
+/// catalogue prefers the price to the total.
 std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, BookRow& row) {
     const bool is_delivery = options_.purpose == Purpose::delivery;
     if (is_delivery && row.book.stock == 0) return std::nullopt;
     const auto has = [&](Field field) { return !is_among(raw.text(field), " -"); };
-    const Field field = has("purchase_price")   ? "purchase_price"
-                        : has("purchase_total") ? "purchase_total"
-                                                : "net_price";
+    const Field field = has("purchase_total") && (is_delivery || !has("purchase_price")) ? "purchase_total"
+                        : has("purchase_price")                                          ? "purchase_price"
+                                                                                         : "net_price";
     const bool has_unusable_price = has("price") && std::ranges::count(row.members, "cost") == 0;
     if (field == "net_price" && !has_unusable_price) row.purchase_discount = discount_of(raw, row);
     if (!has(field) || row.purchase_discount > 0) return std::nullopt;
     if (raw.is_foreign) return refuse_text(row, field, raw.text(field), " may be in another currency");
     const bool is_like_cost = raw.has("cost") && field == "purchase_price" && all_digits(raw.text(field));
-    auto paid = is_like_cost ? whole_number_of(raw, field, row) : price_of(raw, field, row);
-    if (paid && field == "purchase_total") {
-        const std::int64_t copies = parse_count(raw.text("line_copies"), decimal_sign()).value_or(0);
-        if (copies <= 0) return std::nullopt;
-        paid = *paid / copies + (*paid % copies >= copies - *paid % copies ? 1 : 0);
-    }
+    const auto paid = is_like_cost ? whole_number_of(raw, field, row) : price_of(raw, field, row);
     // Treat 0 as unknown in another system's catalogue, which has 0 where nobody has entered a cost.
-    return paid == 0 && !is_delivery && !raw.is_own && !is_like_cost ? std::nullopt : paid;
+    if (!paid || (paid == 0 && !is_delivery && !raw.is_own && !is_like_cost)) return std::nullopt;
+    if (field != "purchase_total") return paid;
+    const std::int64_t copies = raw.has("line_copies")
+                                    ? parse_count(raw.text("line_copies"), decimal_sign()).value_or(0)
+                                    : row.book.stock;
+    if (copies <= 0 || row.book.stock <= 0) return std::nullopt;
+    // An answer may have changed the number of copies.
+    const double total =
+        static_cast<double>(*paid) * (static_cast<double>(row.book.stock) / static_cast<double>(copies));
+    if (total < 0 || total > static_cast<double>(amount_max))
+        return refuse_text(row, field, raw.text(field), " is out of range");
+    row.purchase_total = std::llround(total);
+    return std::nullopt;
 }
 
 std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Field field, BookRow& row) const {
@@ -368,15 +376,25 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
     return std::nullopt;
 }
 
-/// The row's SKU unless that is its ISBN, else an own code that stands in place of an ISBN.
+/// The row's SKU unless that is its ISBN. Goods without an ISBN have only the SKU for the scanner, so their
+/// barcode takes its place. Any other own code only stands in for a missing SKU.
 std::optional<std::string> BookValues::sku_of(const RawBook& raw, BookRow& row) const {
     std::string sku(raw.text("sku"));
     if (raw.is_own && !sku.empty()) return sku;
     if (means_no_code(sku)) sku.clear();
-    for (const auto& [kind, text] : raw.codes)
-        if (sku.empty() && row.book.isbn.empty() && !options_.columns.contains("sku") &&
-            !means_no_code(text) && std::ranges::any_of(text, is_digit) && is_own_code(kind, text))
-            sku = text;
+    for (const auto& [kind, text] : raw.codes) {
+        if (!row.book.isbn.empty() || options_.columns.contains("sku") || means_no_code(text) ||
+            std::ranges::none_of(text, is_digit) || !is_own_code(kind, text))
+            continue;
+        const bool scans = kind == "barcode" ? !parse_isbn_cell(text, false).destroyed
+                                             : kind == "isbn" && all_digits(text) && text.size() >= 8;
+        if (scans && !sku.empty() && sku != text)
+            notes_.count("barcode-sku", row.line,
+                         "the barcode replaces the SKU, so that it scans; --columns=sku=NAME keeps the SKU",
+                         sku);
+        if (scans || sku.empty()) sku = text;
+        if (scans) break;
+    }
     const IsbnCell code = parse_isbn_cell(sku, false);
     if (code.destroyed) return refuse_text(row, "sku", sku, " was destroyed by a spreadsheet");
     return sku.empty() || code.isbn == row.book.isbn ? std::nullopt : std::optional(sku);

@@ -35,7 +35,7 @@ private:
     template <typename F>
     std::optional<typename F::Type> value_of(const RawBook& raw, BookRow& row);
     std::optional<std::int64_t> price_of(const RawBook& raw, Field field, BookRow& row);
-    /// Also sets BookRow::purchase_discount.
+    /// Also sets BookRow::purchase_discount and BookRow::purchase_total.
     std::optional<std::int64_t> purchase_price_of(const RawBook& raw, BookRow& row);
     std::optional<std::int64_t> whole_number_of(const RawBook& raw, Field field, BookRow& row) const;
     std::optional<std::string> isbn_of(const RawBook& raw, BookRow& row);

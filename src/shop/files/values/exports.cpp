@@ -21,11 +21,29 @@ std::string first_category(std::string_view categories, bool is_list) {
 /// Gives a variant the values of its product that it lacks. A hidden product hides its variants.
 void inherit(RawBook& variant, const RawBook& product) {
     for (const auto& [field, cell] : product.cells)
-        if (is_among(field, "title topic description cover publisher published tax_class"))
+        if (is_among(
+                field,
+                "title topic description cover publisher published tax_class listed counter_only gift-card"))
             variant.put(field, cell);
     if (product.text("listed") == "false") variant.cells["listed"] = {"false"};
+    if (product.text("counter_only") == "true") variant.cells["counter_only"] = {"true"};
     if (variant.authors.empty()) variant.authors = product.authors;
-    if (product.has("listed")) variant.put("listed", {"true"});
+}
+
+/// "Novels (QW3R5T7Y9U1I3O5P7A9S1D3F)" -> "Novels": Square adds the token of a category.
+std::string_view without_token(std::string_view category) {
+    constexpr std::size_t token_bytes_min = 12;
+    const std::size_t open = category.rfind(" (");
+    if (open == std::string_view::npos || !category.ends_with(')')) return category;
+    const std::string_view token = category.substr(open + 2, category.size() - open - 3);
+    const auto fits = [](char c) { return is_digit(c) || (c >= 'A' && c <= 'Z'); };
+    return token.size() >= token_bytes_min && std::ranges::all_of(token, fits) ? category.substr(0, open)
+                                                                               : category;
+}
+
+/// Whether `text` is `pattern`, in which a final * stands for any ending.
+bool fits_pattern(std::string_view text, std::string_view pattern) {
+    return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
 }
 
 void set_cell(RawBook& book, Field field, std::string text) {
@@ -48,6 +66,8 @@ std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecor
     if (system == "WooCommerce" && !complete_woocommerce(row, book)) return std::nullopt;
     if (system == "Wix" && !complete_wix(row, next, book)) return std::nullopt;
     if (system == "Square") complete_square(row, book);
+    if (is_among(system, "Shopify WooCommerce Square Wix") && !follow_effects(book)) return std::nullopt;
+    columns_.settle_purchase(row, options_, book);
     constexpr const char* grades[] = {"like new", "very good", "good", "acceptable"};
     if (const auto code = parse_count(book.text("condition"), 0); code && system == "Amazon")
         book.cells["condition"] = {*code >= 1 && *code <= 8 ? grades[(*code - 1) % 4]
@@ -116,19 +136,23 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
     set_cell(book, "topic",
              columns_.system == "Wix" ? std::string(split(topic, ";").front())
                                       : first_category(topic, columns_.system != "Shopify"));
+    if (columns_.system == "Square") set_cell(book, "topic", std::string(without_token(book.text("topic"))));
+    if (!book.has("price") && options_.columns.contains("price") &&
+        has_any_part(key_of(options_.columns.at("price")),
+                     "sale angebot")) // the user has chosen the sale price
+        for (Column column : columns_.all) {
+            column.look_up(columns_.system);
+            if (column.field == "price" && column.index < row.cells.size())
+                take_cell(column, row.cells[column.index], book);
+        }
     std::string description(book.text("description"));
     if (columns_.system == "WooCommerce") description = replaced(description, "\\n", "\n");
     set_cell(book, "description", html_to_text(description));
-    if (book.has("status")) {
-        const bool hidden = std::ranges::any_of(texts_of(row, "status"), [](const std::string& status) {
-            return is_among(lower_ascii(unwrapped(status)),
-                            "draft hidden unavailable archived unlisted false falsch 0 -1 2");
-        });
-        book.put("listed", {hidden ? "false" : "true"});
-    }
+    if (options_.purpose == Purpose::catalogue) apply_rules(row, book);
+    book.cells.erase("status");
     std::int64_t copies = 0;
     for (const std::string& text : texts_of(row, "location")) {
-        if (text.empty() || book.has("stock")) continue;
+        if (text.empty() || lower_ascii(text) == "no" || book.has("stock")) continue;
         const auto count = parse_count(text, 0);
         if (count && *count >= -amount_max && *count <= amount_max)
             copies += *count;
@@ -136,6 +160,102 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
             book.put("stock", {text});
     }
     if (book.has("location")) book.put("stock", {std::to_string(copies)});
+}
+
+const Column* RowMapper::meeting(std::string_view condition, const TextRecord& row, RawBook& book,
+                                 Field effect) {
+    const std::string_view name = condition.substr(0, condition.find('=')),
+                           wanted = condition.substr(name.size() + 1);
+    const Column *first = nullptr, *unusual = nullptr;
+    bool all_fit = true;
+    std::string texts;
+    for (const Column& column : columns_.all) {
+        if (!fits_pattern(column.key, name)) continue;
+        const std::string text = replaced(lower_ascii(unwrapped(text_at(row, column.index))), " ", "");
+        if (first == nullptr) first = &column;
+        texts += text;
+        // A count of 0 is no answer to a question, so it is not "no".
+        const bool is_count = column.field == "location" || column.field == "stock";
+        all_fit = all_fit && (is_among(wanted, "yes no") ? parse_truth(text) == (wanted == "yes") &&
+                                                               !(is_count && begins_with_digit(text))
+                                                         : fits_pattern(text, wanted));
+        const Column* price = columns_.find("price");
+        const auto number = number_at(row, column.index);
+        if (wanted == "*" && unusual == nullptr && !text.empty() && number != 0 &&
+            (price == nullptr ||
+             (price->index != column.index && (!number || number != number_at(row, price->index)))))
+            unusual = &column;
+    }
+    if (!texts.empty() && is_among(effect, "listed counter_only untracked"))
+        book.put(effect, {effect == "listed" ? "true" : "false"}); // unless a rule holds
+    if (wanted == "*") return unusual;
+    if (wanted == "~")
+        all_fit = !texts.empty() && first_cells_.try_emplace(condition, texts).first->second != texts;
+    return all_fit ? first : nullptr;
+}
+
+void RowMapper::apply_rules(const TextRecord& row, RawBook& book) {
+    std::set<Field> met;
+    for (const auto& [effect, conditions] : rules_of(columns_.system)) {
+        // The user's choice of a column or of a default stock comes first.
+        if (met.contains(effect) || options_.columns.contains(std::string(effect)) ||
+            (effect == "other-price" && options_.columns.contains("price")) ||
+            (effect == "other-tax" && options_.columns.contains("tax_class")) ||
+            (effect == "untracked" &&
+             (options_.defaults.contains("stock") || options_.columns.contains("stock"))))
+            continue;
+        const Column* column = nullptr;
+        for (const std::string_view condition : split(conditions, "&"))
+            if (column = meeting(condition, row, book, effect); column == nullptr) break;
+        if (column == nullptr) continue;
+        met.insert(effect);
+        book.cells[effect] = {effect == "listed" ? "false" : "true"};
+        if (effect.starts_with("other-"))
+            book.remarks.push_back({"unfollowed",
+                                    excerpt(replaced(replaced(column->name, ",", " "), "=", " ")),
+                                    excerpt(text_at(row, column->index))});
+    }
+}
+
+bool RowMapper::follow_effects(RawBook& book) {
+    const auto note = [&](std::string_view code, const std::string& what) {
+        notes_.count(code, book.line, what, book.text("title"));
+    };
+    if (book.text("sale").find_first_of("123456789") != std::string_view::npos)
+        notes_.count("sale-price", book.line,
+                     "the regular price is taken, not the sale price" +
+                         std::string(columns_.system == "Wix"
+                                         ? ""
+                                         : "; --columns=price=NAME takes that where a row has one"));
+    if (book.has("gift-card")) {
+        note("gift-card", "a gift card is no book, and is left out; the till sells gift cards");
+        return false;
+    }
+    const bool is_listed = book.text("listed") != "false";
+    if (!is_listed) {
+        note("hidden-row", "the book is sold or hidden, and is taken as unlisted");
+        std::erase_if(book.remarks, [](const Remark& remark) { return remark.role == "unfollowed"; });
+    } else if (book.text("counter_only") == "true") {
+        note("counter-only", "the product was not online, and is sold only at the counter");
+    }
+    if (book.text("untracked") == "true") {
+        note("untracked",
+             "the product has no count of copies, so it is untracked, and sold only at the counter; "
+             "--defaults=stock=N gives it a stock instead");
+        book.cells["stock"] = {"0"};
+        book.cells["counter_only"] = {"true"};
+    } else if (book.has("backorder") && !options_.defaults.contains("orderable")) {
+        note("backorder", "the product was sold beyond its stock, so customers may order " +
+                              std::to_string(backorders_max) +
+                              " further copies; --defaults=orderable=N changes that");
+        book.put("orderable", {std::to_string(backorders_max)});
+    }
+    if (book.has("one-per-order")) note("one-per-order", "the limit of one copy for each order is not taken");
+    if (book.has("other-tax") && is_listed)
+        note("other-tax",
+             "the product had no tax, or another one; import the other rows first, and then take "
+             "these with --defaults=tax_class=NAME");
+    return true;
 }
 
 /// Only the first row of a product has its title. The others are variants or pictures.
@@ -183,8 +303,6 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     }
     if (book.text("type").find("downloadable") != std::string_view::npos)
         notes_.count("digital", book.line, "the product is digital, and the shop delivers no files");
-    if (book.has("sale"))
-        notes_.count("sale-price", book.line, "the regular price is taken, not the sale price");
     if (type != "variation") return true;
     book.put("variant", {join(options, " / ")});
     if (const auto product = products_.find(std::string(book.text("parent"))); product != products_.end()) {
@@ -220,8 +338,6 @@ bool RowMapper::complete_wix(const TextRecord& row, const TextRecord* next, RawB
     const std::string cover(split(book.text("cover"), ";").front());
     const bool is_name = !cover.empty() && !cover.contains('/');
     set_cell(book, "cover", is_name ? "https://static.wixstatic.com/media/" + cover : cover);
-    if (book.text("sale").find_first_of("123456789") != std::string_view::npos)
-        notes_.count("sale-price", book.line, "the regular price is taken, not the sale price");
     if (!is_variant(row)) {
         latest_product_ = book;
         return next == nullptr || !is_variant(*next) || texts_of(*next, "handle") != texts_of(row, "handle");
@@ -245,8 +361,6 @@ bool RowMapper::complete_wix(const TextRecord& row, const TextRecord* next, RawB
 void RowMapper::complete_square(const TextRecord& row, RawBook& book) {
     const std::string variant = join(texts_of(row, "option"), " / ");
     if (!is_among(variant, "Regular Normal")) book.put("variant", {variant}); // an item without variations
-    if (const auto archived = parse_truth(book.text("archived")))
-        book.cells["listed"] = {*archived || book.text("listed") == "false" ? "false" : "true"};
     if (texts_of(row, "location").size() > 1)
         notes_.add("stock-summed", "The stock is the sum of all locations.");
 }

@@ -14,8 +14,12 @@ public:
     /// WooCommerce lists variations anywhere after their product, so all products with variations are kept.
     static constexpr std::size_t products_bytes_max = 64u << 20;
 
-    /// Both must outlive this object.
-    RowMapper(const Columns& columns, Notes& notes) : columns_(columns), notes_(notes) {}
+    /// The copies that customers may order of a product that was sold beyond its stock.
+    static constexpr std::int64_t backorders_max = 100;
+
+    /// All must outlive this object.
+    RowMapper(const Columns& columns, const CatalogFileOptions& options, Notes& notes)
+        : columns_(columns), options_(options), notes_(notes) {}
 
     /// Nothing for a row that is no book, such as a further picture. Throws CatalogFileError.
     /// `next` is the following row or null; only Wix needs it.
@@ -25,6 +29,12 @@ private:
     void take_cell(const Column& column, Cell cell, RawBook& book) const;
     std::vector<std::string> texts_of(const TextRecord& row, Field field) const;
     void take_shop_values(const TextRecord& row, RawBook& book);
+    /// The column that meets a condition of names.txt such as "status=draft", or null.
+    const Column* meeting(std::string_view condition, const TextRecord& row, RawBook& book, Field effect);
+    /// Gives `book` a cell for the effect of each of the system's rules.
+    void apply_rules(const TextRecord& row, RawBook& book);
+    /// Turns those cells into values, notes and questions. False if the row is no book.
+    bool follow_effects(RawBook& book);
     bool complete_shopify(const TextRecord& row, RawBook& book);
     bool complete_woocommerce(const TextRecord& row, RawBook& book);
     bool complete_wix(const TextRecord& row, const TextRecord* next, RawBook& book);
@@ -32,7 +42,9 @@ private:
     void keep_product(const RawBook& product, const std::vector<std::string>& keys);
 
     const Columns& columns_;
+    const CatalogFileOptions& options_;
     Notes& notes_;
+    std::map<std::string_view, std::string> first_cells_;                      ///< by a condition with "~"
     RawBook latest_product_;                                                   ///< of Shopify and Wix
     std::unordered_map<std::string, std::shared_ptr<const RawBook>> products_; ///< of WooCommerce
     std::size_t products_bytes_ = 0;

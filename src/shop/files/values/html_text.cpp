@@ -40,22 +40,52 @@ struct PlainText {
         if (is_among(tag, "p div ul ol dl table blockquote pre hr h1 h2 h3 h4 h5 h6")) line_ends = 2;
     }
 
-    /// The recursion is bounded, because the parser limits the depth to 256.
-    void add_all(const xmlNode* first) {
-        for (const xmlNode* node = first; node != nullptr; node = node->next) {
+    /// Walks the tree without recursion, because it may have any depth.
+    void add_all(const xmlNode* node) {
+        while (node != nullptr) {
             const std::string_view tag = text_of(node->name);
             for (const char c :
                  replaced(node->type == XML_TEXT_NODE ? text_of(node->content) : "", "\u00a0", " "))
                 add(c);
-            if (node->type != XML_ELEMENT_NODE || is_among(tag, "script style")) continue;
-            mark(tag);
-            has_bullet |= tag == "li";
-            add_all(node->children);
-            has_bullet &= tag != "li";
-            if (tag != "br") mark(tag);
+            if (node->type == XML_ELEMENT_NODE && !is_among(tag, "script style")) {
+                mark(tag);
+                has_bullet |= tag == "li";
+                if (node->children != nullptr) {
+                    node = node->children;
+                    continue;
+                }
+            }
+            node = leave(node);
         }
     }
+
+    /// Closes `node` and the elements that end with it. Returns the next node, or null.
+    const xmlNode* leave(const xmlNode* node) {
+        for (; node != nullptr && node->type != XML_HTML_DOCUMENT_NODE; node = node->parent) {
+            const std::string_view tag = node->type == XML_ELEMENT_NODE ? text_of(node->name) : "";
+            has_bullet &= tag != "li";
+            if (!tag.empty() && tag != "br") mark(tag);
+            if (node->next != nullptr) return node->next;
+        }
+        return nullptr;
+    }
 };
+
+/// Replaces the entities that are no markup: libxml2 knows only those of HTML 4.
+std::string with_letters(std::string_view html) {
+    constexpr std::size_t name_bytes_max = 10;
+    std::string text;
+    for (std::size_t at = 0; at < html.size(); ++at) {
+        const std::size_t size =
+            html[at] == '&' ? html.substr(at + 1, name_bytes_max).find(';') : std::string::npos;
+        const std::string letter =
+            size == std::string::npos ? "" : html_entity(std::string(html.substr(at + 1, size)));
+        const bool is_letter = !letter.empty() && !has_any_part(letter, "< > & \" ;");
+        text += is_letter ? std::string_view(letter) : html.substr(at, 1);
+        if (is_letter) at += size + 1;
+    }
+    return text;
+}
 
 } // namespace
 
@@ -77,12 +107,15 @@ std::string html_to_text(std::string_view marked_up) {
     const bool has_tags =
         // Only these count as tags, so that "<Dune>" stays plain text.
         has_any_part(lower, "</ /> <p> <b> <i> <br <li <div <img <!--");
-    const std::string html =
-        "<body>" + (has_tags ? std::string(marked_up) : replaced(marked_up, "<", "&lt;"));
+    std::string html =
+        "<body>" + with_letters(has_tags ? std::string(marked_up) : replaced(marked_up, "<", "&lt;"));
+    // The parser looks for each end tag among all open elements. Start tags separate the text as well.
+    constexpr std::ptrdiff_t nested_tags_max = 5'000;
+    if (std::ranges::count(html, '<') > nested_tags_max) html = replaced(html, "</", "<");
     const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
         htmlReadMemory(html.data(), static_cast<int>(html.size()), nullptr, "UTF-8",
                        HTML_PARSE_RECOVER | HTML_PARSE_NOERROR | HTML_PARSE_NOWARNING | HTML_PARSE_NONET |
-                           HTML_PARSE_IGNORE_ENC),
+                           HTML_PARSE_IGNORE_ENC | static_cast<int>(XML_PARSE_HUGE)),
         xmlFreeDoc);
     PlainText plain{!has_any_part(lower, "</p> <p> <br <li")};
     if (document) plain.add_all(document->children);
