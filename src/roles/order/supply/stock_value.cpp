@@ -452,7 +452,11 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
                 exchange_copies(book, handover.lost, change.in_shop, handover.lost.value > 0);
             else
                 return;
-            if (was_sold || is_sold) causes.add_rest(&StockMovements::sold);
+            // Sales move what the margins call their cost. The rest takes back what a count has booked.
+            if (handover.has_value && !change.untracked && (was_sold || is_sold))
+                causes.add(&StockMovements::sold, -margin.value);
+            else if (was_sold || is_sold)
+                causes.add_rest(&StockMovements::sold);
             tables.sql("REPLACE INTO handovers VALUES(?, ?, ?)", after.number, item, sealed(handover)).run();
         };
         if (entry.number != EntryNumber{}) change_value(tables, item, entry.at, follow);
