@@ -1,7 +1,8 @@
 /** The copies that a delivery has booked, and the differences from its corrected note. */
 import type {Import, JournalEntry} from '../../common/api';
+import {sum} from '../base/order_parts';
 import {persist, staff_request} from '../base/session';
-import {has_terms, line_total, unit_price} from '../stock/invoice';
+import {has_terms} from '../stock/invoice';
 import type {Row} from './upload';
 
 /** The members that make a batch a correction. */
@@ -29,24 +30,24 @@ export async function read_booked(id: number, imports: Import[]) {
     return {copies, correction: {replaces: id, replaced_entries: deltas.size} satisfies Correction};
 }
 
-/** Joins two rows about one book. Their amounts add up; unless both have one, the first row's price applies to all copies. */
-function joined(first: Row['book'], next: Row['book']): Row['book'] {
-    if (!first.stock || !next.stock) return first.stock ? first : next;
-    const stock = first.stock + next.stock, earlier = line_total(first, first.stock), later = line_total(next, next.stock);
-    if (earlier === undefined) return {...first, stock};
-    if (later === undefined) return {...first, stock, purchase_price: unit_price(earlier, first.stock), purchase_total: undefined};
-    return {...first, stock, purchase_price: undefined, purchase_discount: undefined, purchase_total: earlier + later};
+/** The rows about one book as one. Undefined if only some of their copies have a price. */
+function joined(rows: Row[], totals: Map<Row, number | undefined>): Row['book'] | undefined {
+    const delivered = rows.filter(row => row.book.stock), amounts = delivered.flatMap(row => totals.get(row) ?? []);
+    const book = {...(delivered[0] ?? rows[0]!).book, stock: sum(delivered.map(row => row.book.stock!))};
+    if (delivered.length < 2 || amounts.length === 0) return book;
+    return amounts.length < delivered.length ? undefined : {...book, purchase_price: undefined, purchase_discount: undefined, purchase_total: sum(amounts)};
 }
 
-/** One row for each known book whose copies differ from the booked ones, or that has a purchase price, which may differ.
- *  A booked book that is missing from the delivery note gets a negative line number. */
-export function differences(rows: Row[], booked: Map<number, number>): Row[] {
-    const totals = new Map<number, Row>();
-    for (const row of rows) {
-        if (!row.item) continue;
-        const first = totals.get(row.item), book = {stock: 0, ...row.book};
-        totals.set(row.item, {line: (first ?? row).line, book: first ? joined(first.book, book) : book});
+/** `changed` has one row for each known book whose copies differ from the booked ones, or that has a purchase price, which may differ.
+ *  A booked book that is missing from the delivery note gets a negative line number. The books of `unclear` stay as they are booked. */
+export function differences(rows: Row[], booked: Map<number, number>, totals: Map<Row, number | undefined>): {changed: Row[]; unclear: Row[]} {
+    const groups = new Map<number, Row[]>(), changed: Row[] = [], unclear: Row[] = [];
+    for (const row of rows) groups.set(row.item!, [...groups.get(row.item!) ?? [], row]);
+    for (const item of booked.keys()) if (!groups.has(item)) groups.set(item, [{line: -item, book: {}}]);
+    for (const [match, group] of groups) {
+        const book = joined(group, totals), copies = booked.get(match) ?? 0;
+        if (!book) unclear.push(...group.map((row): Row => ({...row, result: 'refused', reason: 'partly_priced'})));
+        else if (book.stock !== copies || has_terms(book)) changed.push({line: group[0]!.line, book, match, booked: copies});
     }
-    for (const item of booked.keys()) if (!totals.has(item)) totals.set(item, {line: -item, book: {stock: 0}});
-    return [...totals].map(([match, row]) => ({...row, match, booked: booked.get(match) ?? 0})).filter(({book, booked: copies}) => book.stock !== copies || has_terms(book));
+    return {changed, unclear};
 }

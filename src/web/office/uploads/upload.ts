@@ -181,7 +181,8 @@ async function line_totals(rows: Row[], {defaults}: Contents) {
     const delivered = rows.filter(({result, book}) => result !== 'refused' && book.stock), discounted = delivered.filter(row => row.book.purchase_discount);
     const taxes = discounted.length > 0 ? await persist(() => staff_request<Taxes>('v1/settings')) : undefined;
     const known = new Map((await persist(() => books_by_id(discounted.flatMap(row => row.item ?? [])))).map(book => [book.id, book]));
-    return delivered.map(({item = 0, book}) => line_total(book, book.stock!, {...known.get(item) ?? {...defaults, ...book}, ...book.cost !== undefined && !book.keeps_cost && {cost: book.cost}}, taxes));
+    const list_price = ({item = 0, book}: Row) => ({...known.get(item) ?? {...defaults, ...book}, ...book.cost !== undefined && !book.keeps_cost && {cost: book.cost}});
+    return new Map(delivered.map(row => [row, line_total(row.book, row.book.stock!, list_price(row), taxes)]));
 }
 
 /** The books of a count that have changed since its first preview. A row of the shop's own export has its version already. */
@@ -231,17 +232,17 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
             const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
             return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
         });
-        const totals = answers.purpose === 'delivery' ? await line_totals(judged, contents) : undefined;
+        const totals = await line_totals(answers.purpose === 'delivery' ? judged : [], contents);
         const recount = answers.purpose === 'count' ? await changed_books(file, judged) : undefined;
         if (replaced) {
             const is_known = (row: Row) => row.item && row.result !== 'refused';
             moved.put_aside = [];
-            const changes = await judge(differences(judged.filter(is_known), replaced.copies));
-            judged = [...judged.filter(row => !is_known(row)), ...changes.groups.flat()];
+            const {changed, unclear} = differences(judged.filter(is_known), replaced.copies, totals), changes = await judge(changed);
+            judged = [...judged.filter(row => !is_known(row)), ...unclear, ...changes.groups.flat()];
         }
         const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
         const same_delivery = replaced ? undefined : imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
-        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), matches), ...moved, correction, totals, recount, checksums, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), matches), ...moved, correction, totals: [...totals.values()], recount, checksums, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }

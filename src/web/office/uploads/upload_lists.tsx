@@ -104,11 +104,11 @@ function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; 
     });
 }
 
-export function Quantities({preview: {differing, added, same, put_aside, correction}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
+export function Quantities({preview: {differing, added, same, put_aside, correction, recount}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
     const rows = [...differing, ...added].sort(by_line), is_count = purpose === 'count';
     return (
         <>
-            <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same] : rows} heads={[t.book, t.how_many, t.fields.stock]}
+            <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same].filter(row => !recount?.some(({id}) => id === row.item)) : rows} heads={[t.book, t.how_many, t.fields.stock]}
                 draw={page => <QuantityRows rows={page} stock orders={put_aside} />} />
             <Paged title={t.not_delivered} kind="missing" all={is_count || correction ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
         </>

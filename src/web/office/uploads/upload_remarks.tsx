@@ -20,9 +20,14 @@ export function LeaveOut({line}: {line: number}) {
     );
 }
 
+/** The problem that makes a line's amounts a question, and not its quantity. */
+const money_doubt = ({problems}: Preview['contents'], line: number) =>
+    problems?.find(problem => problem.line === line && (problem.code === 'unclear-amount' || problem.code === 'unclear-column'))?.code;
+
 function RemarkRow({remark: {line, book, number, text, outcome}, contents}: {remark: Remark; contents: Preview['contents']}) {
     const {purpose, rows} = upload.value!.answers, is_answered = (rows?.[line] ?? contents.recalled?.[line]) !== undefined;
     const is_table = contents.problems?.some(problem => problem.line === line && problem.code === 'unclear-table');
+    const doubt = money_doubt(contents, line);
     const button = (label: string, answer?: string) => <button type="button" class="button compact" onClick={() => answer_row(line, answer)}>{label}</button>;
     const enter = (input: HTMLInputElement) => { if (input.value && input.reportValidity()) answer_row(line, input.value); };
     return (
@@ -37,10 +42,10 @@ function RemarkRow({remark: {line, book, number, text, outcome}, contents}: {rem
                 {is_answered && <div class="buttons">{button(words.revoke)}</div>}
                 {!is_answered && outcome !== 'text' && (
                     <div class="buttons">
-                        {outcome !== 'read' && /\d/.test(number) && button(words.take(number), 'take')}
-                        {(outcome === 'read' || outcome === 'asked') && button(book || number || is_table ? words.skip : words.checked, 'skip')}
+                        {doubt ? button(doubt === 'unclear-amount' ? words.take_total : words.take_anyway, 'take') : outcome !== 'read' && /\d/.test(number) && button(words.take(number), 'take')}
+                        {(outcome === 'read' || outcome === 'asked') && button(book || number || is_table || doubt ? words.skip : words.checked, 'skip')}
                         {is_table && button(words.read_table, 'take')}
-                        {lists_quantities(purpose) && book && (
+                        {lists_quantities(purpose) && book && !doubt && (
                             <input class="field" inputMode="numeric" pattern="[0-9]+" placeholder={words.other} aria-label={`${words.other}: ${t.row} ${line}`} onChange={event => enter(event.currentTarget)} />
                         )}
                     </div>
@@ -55,6 +60,9 @@ export function Remarks({preview: {remarks, contents}}: {preview: Preview}) {
     const button = (label: string, answer?: string, key = 'all') => <button key={key + label} type="button" class="button" onClick={() => answer_row(key, answer)}>{label}</button>;
     const columns = [...new Set(open.flatMap(({column}) => column ?? []))];
     const answered = Object.keys(rows).filter(key => rows[key] && key !== 'all' && !/^\d/.test(key));
+    const about_money = open.filter(({line}) => money_doubt(contents, line));
+    const questions = [about_money.length < asked && (purpose === 'prices' ? words.ask_prices : words.ask_copies), about_money.length > 0 && (purpose === 'delivery' ? words.ask_amounts : words.ask_taxes)];
+    const take_column = (column: string) => about_money.some(remark => remark.column === column) ? words.take_column_anyway(column) : words.take_column(column);
     const forget = () => { forget_layout(contents, purpose); revise({}); };
     return (
         <>
@@ -63,9 +71,9 @@ export function Remarks({preview: {remarks, contents}}: {preview: Preview}) {
             )}
             {asked > 0 && (
                 <Notice kind="warn">
-                    <p>{purpose === 'prices' ? words.ask_prices : words.ask_copies} {words.open(count_text(asked))}</p>
+                    <p>{questions.filter(Boolean).join(' ')} {words.open(count_text(asked))}</p>
                     {columns.map(column => (
-                        <div key={column} class="buttons doubt">{button(words.take_column(column), 'take', column)}{button(words.skip_column(column), 'skip', column)}</div>
+                        <div key={column} class="buttons doubt">{button(take_column(column), 'take', column)}{button(words.skip_column(column), 'skip', column)}</div>
                     ))}
                     {asked > 1 && open.some(({column}) => !column) && !rows['all'] && <div class="buttons doubt">{button(words.take_all, 'take')}{button(words.skip_all, 'skip')}</div>}
                 </Notice>

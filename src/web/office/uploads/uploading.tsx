@@ -260,7 +260,6 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
         <>
             {lists_quantities(purpose) && !preview.correction && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
             <InvoiceTotal totals={preview.totals ?? []} />
-            {!!preview.recount?.length && <ShortBooks books={preview.recount} why={t.imports.recount} />}
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={on => setAgreed(on ? preview : undefined)} />}
@@ -283,6 +282,7 @@ function Previewed({preview}: {preview: Preview}) {
     const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', 'purchase-column', ...warnings].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     const [chosen, setChosen] = useState(['cost']);
+    useLayoutEffect(() => { if (preview.recount?.length) scrollTo(0, 0); }, []);
     const is_taken = (member: string) => purpose !== 'catalogue' || chosen.includes(member);
     const counts = {added: added.length, differing: differing.length, same: same.length, refused: refused_count};
     const labels = {...t.counts, ...purpose === 'delivery' && t.delivery_counts};
@@ -297,6 +297,7 @@ function Previewed({preview}: {preview: Preview}) {
     };
     return (
         <>
+            {!!preview.recount?.length && <ShortBooks books={preview.recount} why={t.imports.recount} />}
             <ul class="counts">
                 {Object.entries(counts).map(([name, number]) => (
                     <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{labels[name as keyof typeof counts]}</p></li>
