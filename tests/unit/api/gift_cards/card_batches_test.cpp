@@ -1,5 +1,8 @@
 /// \file
 /// The gift cards of a former system, in batches.
+#include <bookstore/platform/record/json_reader.hpp>
+
+#include "bookstorectl/admin/audit_journal.hpp"
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::card_batches_test {
@@ -21,6 +24,15 @@ struct Batches : counter::Counter {
         return send(card(code, balance), update, query).expect(200).text("/results/0/result");
     }
     std::int64_t outstanding() const { return shop.staff.get("/v1/gift-cards").number("/outstanding"); }
+    void audit() const {
+        ctl::JournalAudit audit;
+        const Json entries = shop.peer.at("order-0").all("/v1/journal?limit=1000", "entries");
+        for (const Json& entry : entries.as_array())
+            audit.add_entry(
+                record::parse_json<shop::Entry>(filled("$", entry), record::Source::own).value.value());
+        CAPTURE(audit.states().faults().kept);
+        CHECK(audit.states().faults().count == 0);
+    }
     std::int64_t opening() const {
         std::int64_t sum = 0;
         const Json ledger = shop.staff.get("/v1/ledger").json();
@@ -51,6 +63,7 @@ TEST_CASE_METHOD(Batches, "an update corrects the opening balance", "[api][gift 
         CHECK(outstanding() == balance);
         CHECK(opening() == balance);
     }
+    audit();
 }
 
 TEST_CASE_METHOD(Batches, "an update leaves a card alone that has a history here", "[api][gift cards]") {
@@ -92,6 +105,7 @@ TEST_CASE_METHOD(Batches, "a batch has at most 500 cards, each with its own code
     send(card("BELOW-0", -1)).expect(400);
     send(cards).expect(200);
     CHECK(outstanding() == 5500);
+    audit();
 }
 
 } // namespace bookstore::api::card_batches_test
