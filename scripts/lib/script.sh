@@ -37,7 +37,7 @@ need_programs() {
 # need_version NAME WANTED FOUND
 need_version() {
     printf '%s\n' "$2" "$3" | sort --version-sort --check=quiet ||
-        fail "the build needs $1 $2 or later, but finds ${3:-none}. On Debian, scripts/install-toolchain installs it."
+        fail "the build needs $1 $2 or later, but finds ${3:-none}. The container has it: see docs/use/demo.md."
 }
 
 need_toolchain() {

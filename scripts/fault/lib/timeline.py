@@ -6,6 +6,7 @@ violation it also has `violations`, from `check-history`. All times are those of
 import json
 import math
 import sys
+import textwrap
 from collections import defaultdict
 from dataclasses import dataclass
 from html import escape
@@ -15,7 +16,7 @@ from typing import Any
 # In pixels.
 LEFT, RIGHT, LINE, PLOT_HEIGHT = 130, 30, 18, 340
 WIDTH_MIN, SECOND, LETTER = 1000, 28, 7.3
-LABEL_ROWS, TEXT_LINES_MAX = 3, 22
+LABEL_ROWS, TEXT_LINES_MAX = 5, 22
 LEAST_MS, DECADES = 0.1, 5
 
 OUTCOMES = {'read': 'read', 'write': 'change', 'refused': 'refused: no effect',
@@ -197,7 +198,8 @@ def draw(folder: Path, title: str) -> str:
     picture.draw_requests(requests, violations)
     picture.draw_legend(requests, bool(violations))
     for line in (folder / 'result').read_text().splitlines()[:TEXT_LINES_MAX]:
-        picture.line_of_text(line[:150], 'wrong' if line.startswith(('violation', 'wrong answer')) else '')
+        for part in textwrap.wrap(line, 150, max_lines=3):
+            picture.line_of_text(part, 'wrong' if line.startswith(('violation', 'wrong answer')) else '')
     return picture.document()
 
 
