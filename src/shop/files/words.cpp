@@ -66,6 +66,10 @@ bool mentions(std::string_view text, std::string_view words) {
     });
 }
 
+bool fits_pattern(std::string_view text, std::string_view pattern) {
+    return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
+}
+
 std::string folded(std::string_view text) {
     if (base::is_ascii(text)) return lower_ascii(trimmed(text));
     std::string result;

@@ -19,6 +19,8 @@ std::multimap<std::string_view, std::string_view> word_pairs(std::string_view he
 std::string key_of(std::string_view name);
 /// Whether `text` has one of the `words`, such as "due", "back-order" or "cancel*".
 bool mentions(std::string_view text, std::string_view words);
+/// Whether `text` is `pattern`, in which a final * stands for any ending.
+bool fits_pattern(std::string_view text, std::string_view pattern);
 /// `text` for comparison: case-folded, without surrounding blanks.
 std::string folded(std::string_view text);
 

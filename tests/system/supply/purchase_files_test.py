@@ -1,7 +1,11 @@
 """Purchase prices come in with catalogues and delivery notes, and give the stock its value."""
+import itertools
+import random
 import unittest
 
+from support.following import CHECKOUT
 from support.shelf import ShelfTest
+from support.shop import Shop
 
 
 class PurchaseFiles(ShelfTest):
@@ -39,6 +43,76 @@ class PurchaseFiles(ShelfTest):
         self.assertIn('4 came at another purchase price', self.send('restock', note, *options))
         self.assertIn('0 books corrected', self.send('restock', note, *options))
         self.assertEqual((4, 2400), (self.book(item)['stock'], self.value('hills')))
+
+    def test_a_price_above_the_selling_price_stops_all_batches(self) -> None:
+        first, second = (self.add_book(title=title, topic='moors', cost=2000) for title in ('Peat', 'Heather'))
+        note = f'id,Qty,RRP,Net Price\n{first},1,20.00,11.60\n{second},10,20.00,116.00'
+        self.assertIn('line 3: the purchase price is above', self.send('restock', note, status=1))
+        self.assertEqual(0, self.value('moors'))
+        self.assertIn('total of the delivery: 1171.60', self.send('restock', note, '--confirm=purchase-price'))
+        catalogue = 'Title,Category,Price,Stock,Unit cost\nFen,fens,20.00,1,11.60\nMire,fens,20.00,1,116.00'
+        self.assertIn('--confirm=purchase-price', self.send('import', catalogue, '--clients=1', status=1))
+        self.assertIn('2 books added', self.send('import', catalogue, '--clients=1', '--confirm=purchase-price'))
+
+    def test_rows_of_one_book_add_up_exactly_and_are_corrected(self) -> None:
+        item = self.add_book(topic='dunes', cost=2000)
+        self.send('restock', f'id,Qty,Unit cost\n{item},10,11.60\n{item},1,0.00')
+        self.assertEqual((1160, 11600), (self.paid(item), self.value('dunes')))
+        self.send('restock', f'id,Qty,Extended cost\n{item},200,538.92', f'--replaces={self.last_import()}')
+        self.assertEqual(53892, self.value('dunes'))
+        self.send('restock', f'id,Qty,Discount %\n{item},10,42\n{item},1,100')
+        self.assertEqual(53892 + 11600, self.value('dunes'))
+
+
+class Layouts(ShelfTest):
+    """The shop's prices differ from the note's, and its books have an earlier purchase price."""
+    tax = 0
+    NAMES = {'list': ('RRP', 'List price', 'Price'), 'net': ('Net price', 'Unit cost', 'Net', 'Unit price'),
+             'discount': ('Discount %', 'Rabatt'), 'total': ('Total', 'Line total', 'Extended cost', 'Amount')}
+
+    def value(self) -> int:
+        return int(self.ask('GET', '/v1/reports/stock')['total']['value'])
+
+    def test_the_value_grows_by_the_invoices_sum_or_the_shop_asks(self) -> None:
+        seed = 7 + self.tax
+        chance = random.Random(seed)
+        lines = []
+        for title in 'Weirs', 'Locks':
+            copies, plain, off = chance.randint(2, 30), 100 * chance.randint(12, 25), chance.choice((35, 40, 42))
+            net = plain * (100 - off) // 100
+            item = self.add_book(title=title, cost=3000, stock=1, purchase_price=777)
+            lines.append({'id': item, 'Qty': copies, 'list': plain * (100 + self.tax) // 100, 'net': net,
+                          'discount': 100 * off, 'total': copies * net})
+        booked = 0
+        # A discount needs a price of the note, since the shop's differs. A list price alone names no cost.
+        subsets = [one for size in range(1, 5) for one in itertools.combinations(self.NAMES, size)
+                   if {'net', 'total'} & set(one) or one == ('list', 'discount')]
+        for subset in subsets * 3:
+            names = {'id': 'id', 'Qty': 'Qty'} | {kind: chance.choice(self.NAMES[kind]) for kind in subset}
+            if names.get('net') == 'Unit price' and subset == ('net', 'discount'):
+                names['net'] = 'Net'  # a discount applies to a plain price
+            order = chance.sample(list(names), len(names))
+            rows = [[f'{line[kind] / 100:.2f}' if kind in subset else str(line[kind]) for kind in order]
+                    for line in lines]
+            note = '\n'.join(','.join(row) for row in [[names[kind] for kind in order], *rows])
+            with self.subTest(seed=seed, note=note):
+                said, before = self.send('restock', note, '--dry-run', status=None), self.value()
+                if 'may say what the shop pays' in said or '--rows=' in said or '--columns=stock' in said:
+                    continue
+                self.send('restock', note, '--confirm=repeated-delivery')
+                self.assertEqual(sum(line['total'] for line in lines), self.value() - before)
+                booked += 1
+        self.assertGreater(booked, 2 * len(subsets))
+
+
+class LayoutsWithTax(Layouts):
+    tax = 7
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        settings = CHECKOUT.replace('[shop]\n', '[shop]\nstart-empty = yes\n') + 'tax = books 7\n'
+        cls.shop = cls.enterClassContext(Shop(1, 1, 1, settings, steady=True))
+        cls.shop.start()
 
 
 if __name__ == '__main__':

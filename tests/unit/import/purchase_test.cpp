@@ -25,18 +25,19 @@ CatalogFile opened(Purpose purpose, std::string_view file, const Pairs& columns 
     return {bytes(text), options};
 }
 
-/// What the shop gets for each row: a purchase price, a discount with "%", "-" for neither, or "?" for a
-/// refused row. Then "FIELD=COLUMN" for each column that is asked about.
+/// What the shop gets for each row: a purchase price, a total after "=", a discount with "%", "-" for none,
+/// or "?" for a refused row. Then "FIELD=COLUMN" for each column that is asked about.
 std::string paid(Purpose purpose, std::string_view file, const Pairs& columns = {}, const Pairs& rows = {}) {
     CatalogFile read = opened(purpose, file, columns, rows);
     std::string all;
     while (const auto row = read.next()) {
         const auto patch = to_patch(*row);
         all += all.empty() ? "" : " ";
-        all += !row->problems.empty()           ? "?"
-               : patch.has("purchase_price")    ? std::to_string(patch.values.purchase_price.value())
-               : patch.has("purchase_discount") ? patch.values.purchase_discount + "%"
-                                                : "-";
+        std::string terms =
+            patch.has("purchase_price") ? std::to_string(patch.values.purchase_price.value()) : "";
+        if (patch.has("purchase_total")) terms += "=" + std::to_string(patch.values.purchase_total.value());
+        if (patch.has("purchase_discount")) terms += patch.values.purchase_discount + "%";
+        all += !row->problems.empty() ? "?" : terms.empty() ? "-" : terms;
     }
     for (const auto& [field, names] : read.doubts())
         if (field.starts_with("purchase_")) all.append(" ").append(field).append("=").append(names.at(0));
@@ -100,23 +101,57 @@ TEST_CASE("a name that may be either price is asked about, and stops no file", "
 }
 
 TEST_CASE("a discount is not taken off a price that the row does not mean", "[import]") {
-    for (const std::string name : {"Unit Price", "Net price", "Trade Price"})
-        CHECK(paid(delivery, "ISBN,Qty," + name + ",Discount|#,3,8.00,40%") ==
-              "- purchase_price=" + name + " purchase_discount=Discount");
+    CHECK(paid(delivery, "ISBN,Qty,Net price,Discount|#,3,8.00,40%") == "800");
+    for (const std::string name : {"Unit cost", "Cost", "Trade Price"}) {
+        const std::string file = "ISBN,Qty," + name + ",Discount|#,3,8.00,40%";
+        CHECK(paid(delivery, file) == "?");
+        CHECK(paid(delivery, file, {}, {{"2", "take"}}) == "800");
+        CHECK(paid(delivery, file, {{"purchase_price", name}, {"purchase_discount", "Discount"}}) == "=1440");
+    }
+    for (const std::string name : {"Price", "Unit Price", "RRP"}) {
+        const auto patch =
+            to_patch(opened(delivery, "ISBN,Qty," + name + ",Discount %|#,10,25.00,42").next().value());
+        CHECK((patch.has("cost") && patch.values.cost == 2500 && !patch.values.keeps_cost));
+        CHECK(patch.values.purchase_discount == "42.000");
+    }
     CHECK(paid(delivery, "ISBN,Qty,List Price,Discount|#,3,$18.00,40%") == "-");
     CHECK(paid(delivery, "ISBN,Qty,List Price,Discount|#,3,18.00,40%") == "40.000%");
 }
 
 TEST_CASE("an extended cost is that of the line", "[import]") {
     const std::string file = "ISBN,Qty,Extended Cost|#,3,10.00|@,2,0.05|,,10.05";
-    CHECK(paid(delivery, file) == "333 3");
-    CHECK(paid(delivery, file, {}, {{"2", "1"}}) == "333 3");
-    CHECK(paid(delivery, "ISBN,Qty,Unit cost,Ext. cost|#,3,5.00,16.05") == "500");
-    CHECK(paid(catalogue, "Title,Price,Stock,Total cost|Emma,9,4,20.00|Kim,9,0,0") == "500 -");
+    CHECK(paid(delivery, file) == "=1000 =5");
+    CHECK(paid(delivery, file, {}, {{"2", "1"}}) == "=333 =5");
+    CHECK(paid(delivery, "ISBN,Qty,Extended Cost|#,200,538.92") == "=53892");
+    CHECK(paid(catalogue, "Title,Price,Stock,Total cost|Emma,9,4,20.00|Kim,9,0,0") == "=2000 -");
     CHECK(paid(delivery, "ISBN,Ordered,Supplied,Ext cost|#,4,2,20.00") == "- purchase_total=Ext cost");
-    const std::string invoice = "ISBN,Qty,Line total|#,4,20.00|@,1,-5.00";
-    CHECK(paid(delivery, invoice) == "- ? purchase_total=Line total");
-    CHECK(paid(delivery, invoice, {{"purchase_total", "Line total"}}) == "500 ?");
+    CHECK(paid(delivery, "ISBN,Qty,Line total|#,4,20.00|@,1,-5.00") == "=2000 ?");
+    CHECK(paid(delivery, "ISBN,Qty,RRP,Total|#,4,5.00,20.00") == "- purchase_total=Total");
+    CHECK(paid(delivery, "ISBN,Qty,VAT %,Total|#,4,7,21.40") == "- purchase_total=Total");
+}
+
+TEST_CASE("a line is read so that it adds up, or is a question", "[import]") {
+    const auto [columns, cells, terms] = GENERATE(table<std::string, std::string, std::string>({
+        {"Unit Cost,Discount %,Total", "20.00,42,116.00", "=11600"},
+        {"Unit Cost,Discount %,Total", "11.60,42,116.00", "=11600"},
+        {"Unit Cost,Discount %,Total", "20.00,42,150.00", "?"},
+        {"Price,Discount,Amount", "20.00,84.00,116.00", "=11600"},
+        {"Price,Discount,Amount", "20.00,0.42,116.00", "=11600"},
+        {"RRP,Discount,Total", "21.40,40,120.00", "=12000"},
+        {"RRP,Discount,Total", "20.00,42,200.00", "42.000%"},
+        {"RRP,Total", "20.00,116.00", "=11600"},
+        {"RRP,Total", "20.00,216.00", "?"},
+        {"RRP,Net", "20.00,11.60", "1160"},
+        {"RRP,Discount,Net Price", "20.00,42,116.00", "=11600"},
+        {"RRP,Discount,Net Price", "20.00,42,11.60", "1160"},
+        {"RRP,Discount,Net Price", "20.00,42,14.00", "?"},
+        {"Unit cost,VAT %,Total", "11.60,7,124.12", "=11600"},
+        {"Unit cost,Ext. cost", "5.00,56.05", "?"},
+    }));
+    const std::string file = "ISBN,Qty," + columns + "|#,10," + cells;
+    INFO(file);
+    CHECK(paid(delivery, file) == terms);
+    CHECK(paid(delivery, file, {}, {{"2", "take"}}) != "?");
 }
 
 TEST_CASE("a delivery gives its discounts", "[import]") {
@@ -129,7 +164,7 @@ TEST_CASE("a delivery gives its discounts", "[import]") {
         CHECK(discount(cell) == "-");
     CHECK(paid(delivery, "ISBN,Qty,Rabatt|#,3,35|@,2,40.00") == "35.000% 40.000%");
     CHECK(paid(delivery, "ISBN,Qty,RRP,Net price,Disc|#,3,9.00,9.00,40|@,2,8.00,5.00,REG") == "40.000% 500");
-    CHECK(paid(delivery, "ISBN,Qty,Discount,Unit cost|#,3,40,5.00|@,2,40,") == "500 40.000%");
+    CHECK(paid(delivery, "ISBN,Qty,Discount,Unit cost|#,3,40,5.00|@,2,40,") == "? 40.000%");
     CHECK(paid(catalogue, "Title,Price,Discount|Emma,9.00,40") == "-");
 }
 
@@ -152,14 +187,16 @@ TEST_CASE("a flawed or foreign purchase price costs no row", "[import]") {
                Contains("purchase_price is not allowed and is left out"));
 }
 
-TEST_CASE("rows about one book have their mean purchase price", "[import]") {
-    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,10,11.00|#,1,0.00") == "1000");
-    CHECK(paid(delivery, "ISBN,Qty,Discount|#,9,40|#,1,100") == "46.000%");
+TEST_CASE("rows about one book keep their exact cost", "[import]") {
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,10,11.00|#,1,0.00") == "1100=11000");
+    CHECK(paid(delivery, "ISBN,Qty,Discount|#,9,40|#,1,100") == "40.000% 100.000%");
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,2,1.00|#,1,1.01|@,1,0.00") == "101=301 0");
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,2,1.00|#,1,") == "100 -");
     CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,0,9.00|#,2,5.00") == "500");
-    CHECK(paid(delivery, "ISBN,Qty,RRP,Discount,Net price|#,1,9.00,,0.00|#,10,9.00,40,5.40") == "40.000%");
+    CHECK(paid(delivery, "ISBN,Qty,RRP,Discount,Net price|#,1,9.00,,0.00|#,10,9.00,40,5.40") == "540=5400");
     CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,3,0.00|@,2,0.00") == "- -");
     CHECK(paid(catalogue, "Title,Condition,Price,Qty,Purchase price|Emma,Good,4,1,1|Emma,Good,4,1,2") ==
-          "150");
+          "200=300");
 }
 
 } // namespace

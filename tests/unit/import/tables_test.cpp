@@ -375,7 +375,7 @@ TEST_CASE("the habits of marketplaces and wholesalers are read", "[import]") {
     CHECK(with_cell("Auteurs", "AC/DC").books.at(0).authors == Texts{"AC/DC"});
     const Contents woo =
         contents("Name,Regular price,In stock?,Visibility in catalog\nEmma,5,1,hidden", shop_in("EUR"));
-    CHECK_FALSE(woo.books.at(0).listed);
+    CHECK((woo.books.at(0).listed && woo.books.at(0).counter_only));
     CHECK_THAT(woo.notes, Contains("no number of copies"));
 }
 

@@ -239,11 +239,18 @@ void take_best(Columns& columns, const Sample& rows, const CatalogFileOptions& o
     }
     for (const Column& column : candidates)
         columns.add_rivals(column, rows, options);
+    const std::vector<ExportRule> rules =
+        rules_of(options.purpose == Purpose::catalogue ? columns.system : "");
+    const auto has_rule = [&](const Column& column) {
+        return std::ranges::any_of(rules, [&](const ExportRule& rule) {
+            return fits_pattern(column.key, rule.condition.substr(0, rule.condition.find('=')));
+        });
+    };
     // Report a binding column as ignored: it only tells repeated rows apart. Do not report "version",
     // "reserved" and "waiting", which the shop's own responses contain.
     for (const Column& column : columns.all)
         if (is_among(columns.field_at(column.index), " binding") && !is_among(column.field, "remark total") &&
-            !is_among(folded(column.name), " version reserved waiting"))
+            !is_among(folded(column.name), " version reserved waiting") && !has_rule(column))
             columns.ignored.push_back(column.index);
 }
 

@@ -41,11 +41,6 @@ std::string_view without_token(std::string_view category) {
                                                                                : category;
 }
 
-/// Whether `text` is `pattern`, in which a final * stands for any ending.
-bool fits_pattern(std::string_view text, std::string_view pattern) {
-    return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
-}
-
 void set_cell(RawBook& book, Field field, std::string text) {
     book.cells.erase(field);
     book.put(field, {std::move(text)});
@@ -174,11 +169,11 @@ const Column* RowMapper::meeting(std::string_view condition, const TextRecord& r
         const std::string text = replaced(lower_ascii(unwrapped(text_at(row, column.index))), " ", "");
         if (first == nullptr) first = &column;
         texts += text;
-        // A count of 0 is no answer to a question, so it is not "no".
-        const bool is_count = column.field == "location" || column.field == "stock";
-        all_fit = all_fit && (is_among(wanted, "yes no") ? parse_truth(text) == (wanted == "yes") &&
-                                                               !(is_count && begins_with_digit(text))
-                                                         : fits_pattern(text, wanted));
+        const auto truth = is_among(column.field, "location stock") // a count of 0 does not mean "no"
+                               ? std::optional(!is_among(text, " no"))
+                               : parse_truth(text);
+        all_fit =
+            all_fit && (is_among(wanted, "yes no") ? truth == (wanted == "yes") : fits_pattern(text, wanted));
         const Column* price = columns_.find("price");
         const auto number = number_at(row, column.index);
         if (wanted == "*" && unusual == nullptr && !text.empty() && number != 0 &&
