@@ -59,6 +59,28 @@ class NewBooks(unittest.TestCase):
         self.office.look(name)
         self.assertEqual([], self.office.violations(axe_script()))
 
+    def test_new_books_of_a_delivery_keep_what_was_typed(self) -> None:
+        office, plain, edited = self.office, isbn(900), isbn(901)
+        for code, title in (plain, 'Plain'), (edited, 'Edited'):
+            self.source.add(code, title, '')
+        self.open_scanner('delivery')
+        office.scan(plain, edited)
+        office.fill(supplier='Quay', discount='40')
+        for name, text in (f'price-{plain}', '10'), (f'price-{edited}', '20'), ('new-topic', 'Dunes'):
+            office.enter(name, text)
+        office.find('.invoice-total', '$18.00')
+        office.click(f'.new-book a[href*="{edited}"]', 'Change the details')
+        wait_until(lambda: office.value('title') == 'Edited', what='the form with its details')
+        self.assertEqual(['20', 'Dunes', 'Quay'], [office.value(name) for name in ('cost', 'topic', 'supplier')])
+        office.fill(purchase_price='17.00\n')
+        office.find('.invoice-total', '$23.00')
+        office.find('.scanned .book-name a', 'Edited')
+        office.click(BOOK, 'Book the delivery')
+        office.find('.notice', 'The delivery is booked: 2 copies')
+        rows = self.ask('GET', '/v1/reports/stock?topic=Dunes')['rows']
+        self.assertEqual({'Plain': ('Quay', 600), 'Edited': ('Quay', 1700)},
+                         {row['title']: (row['supplier'], row['value']) for row in rows})
+
     def test_a_box_of_ten_unknown_books(self) -> None:
         office, codes = self.office, [isbn(100 + n) for n in range(10)]
         titles = [MARKUP, *(f'Harbour Tales {n}' for n in range(1, 10))]

@@ -122,7 +122,7 @@ class BackOffice(unittest.TestCase):
         movements = [[cell.text.split('\n')[0] for cell in row.find_elements('css selector', 'td')]
                      for row in office.all('.movements tbody tr')]
         self.assertEqual([['Count', 'alice', '−2', '1'], ['Delivery 4711', 'alice', '+1', '3'],
-                          ['Import', 'alice', '+2', '2']], movements)
+                          ['Import list.csv', 'alice', '+2', '2']], movements)
         office.click('button', 'Stop selling')
         office.find('.listing', 'Not for sale')
 

@@ -37,13 +37,26 @@ class Buying(counter_test.AtTheCounter):
     def choose(self, name: str, text: str) -> None:
         self.office.click(f'select[name={name}] option', text)
 
-    def download(self, name: str) -> list[dict[str, str]]:
+    def download(self, name: str, place: str = '.page-head') -> list[dict[str, str]]:
         folder = self.shop.folder / 'downloads'
         self.office.driver.execute_cdp_cmd('Browser.setDownloadBehavior',
                                            {'behavior': 'allow', 'downloadPath': str(folder)})
-        self.office.click('.page-head button', 'CSV')
+        self.office.click(f'{place} button', 'CSV')
         text = wait_until(lambda: ''.join(file.read_text('utf-8-sig') for file in folder.glob(f'{name}-*.csv')))
         return list(csv.DictReader(text.splitlines()))
+
+    def deliver(self, item: int, copies: int, reason: str, **terms: int) -> None:
+        change = {'item': item, 'delta': copies, **terms}
+        self.ask('POST', '/v1/stock-changes', {'delivery': True, 'reason': reason, 'changes': [change]})
+
+    def upload(self, purpose: str, text: str, name: str = 'list.csv') -> None:
+        (file := self.shop.folder / name).write_text(text)
+        self.office.open(f'/office?upload={purpose}')
+        self.office.choose_file(file)
+
+    def answer(self, question: str, answer: str) -> None:
+        self.office.find('.asking', question)
+        self.office.click('.asking button', answer)
 
     def open_list(self, label: str) -> None:
         self.office.go(label)
@@ -68,6 +81,8 @@ class Buying(counter_test.AtTheCounter):
         office.scan(isbn(1), isbn(2))       # further copies keep their line's terms
         office.refresh()
         office.wait_lines([('Part 2', 2), ('Part 1', 2), ('Part 3', 1)])
+        self.wait_texts('.line-total', ['2 × €10.80 = €21.60', '2 × €12.50 = €25.00', '1 × €11.60 = €11.60'])
+        office.find('.invoice-total', '€58.20')
         self.look('delivery')
         self.proxy.keys.clear()
         self.proxy.faults['POST'].append(lost)
@@ -79,11 +94,229 @@ class Buying(counter_test.AtTheCounter):
         self.assertEqual('', office.value('discount'))
         office.scan(isbn(2))
         office.find(f'[name=purchase-{own}][placeholder="10.80"]')
+        office.find('.invoice-total', '€10.80')
         office.click(SELL)
         wait_until(lambda: self.value(own) == (3, 3240), what='a copy at the proposed price')
         office.open_book(priced)
         office.find('.movements td:first-child', 'Delivery Wharf 4711')
         office.find('.movements td:first-child', 'Purchase price €12.50')
+
+    def test_goods_in_takes_line_totals_and_free_copies_and_asks_about_a_high_price(self) -> None:
+        office = self.office
+        cards = self.add('Cards', 595, stock=0, isbn=isbn(40))
+        gift = self.add('Gift', stock=0, isbn=isbn(41), purchase_price=500)
+        mug = self.add('Mug', 1190, stock=0, isbn=isbn(42), tax_class='other')
+        unpriced = self.add('Unpriced', stock=0, isbn=isbn(43))
+        self.open_list('Goods in')
+        office.scan(isbn(40), isbn(41), isbn(42), isbn(43))
+        office.enter(f'discount-{mug}', '33,3')
+        office.enter(f'purchase-{gift}', '0')
+        office.type(f'li:has([name=total-{cards}]) .copies input', '200\n')
+        office.enter(f'purchase-{cards}', '538.92')
+        office.click(SELL)
+        self.answer('Cards: €538.92 for one copy', 'No')
+        office.enter(f'total-{cards}', '538.92')
+        self.assertEqual(0, self.stock(cards))
+        self.wait_texts('.line-total',
+                        ['No purchase price', '1 × €6.67 = €6.67', 'Free copies', '200 × €2.69 ≈ €538.92'])
+        office.find('.invoice-total', '€545.59\nThe total leaves out one line')
+        self.look('line-totals')
+        office.click(SELL)
+        office.find('.notice', 'The delivery is booked')
+        self.assertEqual([(200, 53892), (1, 0), (1, 667)], [self.value(item) for item in (cards, gift, mug)])
+        self.assertEqual(500, self.supply(gift)['purchase_price'])
+
+        office.scan(isbn(43))
+        office.enter(f'purchase-{unpriced}', '11')
+        office.click(SELL)
+        office.find('.asking')
+        office.refresh()        # the question outlives its page
+        self.answer('Unpriced: €11.00', 'Yes')
+        office.find('.notice', 'The delivery is booked')
+        self.assertEqual((2, 2200), self.value(unpriced))
+
+    def test_the_form_of_a_book_asks_about_a_high_price(self) -> None:
+        office = self.office
+        office.open('/office?new')
+        office.fill(title='Folio', topic='Maps', cost='20', stock='1', purchase_price='21\n')
+        self.answer('above the book’s selling price', 'Yes')
+        office.find('h1', 'Folio')
+        item = self.ask('GET', '/v1/books?q=Folio')['books'][0]['id']
+        office.fill(purchase_price='1160')
+        for answer, saved in ('No', 2100), ('Yes', 116000):
+            office.click('.save-bar .main:not([aria-disabled=true])')
+            self.answer('above the book’s selling price', answer)
+            office.find('.save-bar', 'Saved.' if answer == 'Yes' else 'Not saved yet')
+            self.assertEqual(saved, self.supply(item)['purchase_price'])
+
+    def test_a_note_has_a_total_and_a_name_and_is_corrected_by_its_totals(self) -> None:
+        office = self.office
+        tags, inks = (self.add(title, 595, stock=0, isbn=isbn(50 + n)) for n, title in enumerate(('Tags', 'Inks')))
+        self.upload('delivery', f'ISBN,Qty,Extended Cost\n{isbn(50)},200,538.92\n{isbn(51)},2,14.00\n', 'may.csv')
+        office.find('.quantities td', 'Line total €538.92')
+        office.find('.surprises td', 'above the selling price')
+        office.find('.invoice-total', '€552.92')
+        office.fill(supplier='Quay', note='R-17')
+        self.look('note')
+        office.click('.confirm button:enabled')
+        self.answer('Inks: €7.00 for one copy', 'No')
+        self.assertEqual(0, self.stock(tags))
+        office.click('.confirm button:enabled')
+        self.answer('Inks', 'Yes')
+        office.find('.notice', 'Changed books: 2')
+        self.assertEqual([(200, 53892), (2, 1400)], [self.value(item) for item in (tags, inks)])
+
+        office.open('/office?upload')
+        office.find('.imports td', 'Delivery Quay R-17 · may.csv')
+        self.look('earlier-imports')
+        self.upload('delivery', f'ISBN,Qty,Extended Cost\n{isbn(50)},200,500.01\n{isbn(51)},2,4.01\n')
+        office.click('#replaces option', 'R-17')
+        office.find('.quantities td', '200 → 200')
+        office.find('.invoice-total', '€504.02')
+        office.click('.confirm button:enabled')
+        office.find('.notice', 'The list is saved')
+        self.assertEqual([(200, 50001), (2, 401)], [self.value(item) for item in (tags, inks)])
+
+    def test_the_total_of_a_note_follows_its_discounts(self) -> None:
+        office, item = self.office, self.add('Locks', 2140, stock=0, isbn=isbn(55))
+        self.upload('delivery', f'ISBN,Qty,Discount %\n{isbn(55)},10,42\n')
+        office.find('.invoice-total', '€116.00')
+        office.click('.confirm button:enabled')
+        office.find('.notice', 'Changed books: 1')
+        self.assertEqual((10, 11600), self.value(item))
+
+    def test_a_correction_adds_up_the_rows_of_a_book(self) -> None:
+        office, item = self.office, self.add('Twice', 2140, stock=0, isbn=isbn(56))
+        self.upload('delivery', f'ISBN,Qty,Discount %\n{isbn(56)},3,40\n', 'twice.csv')
+        office.click('.confirm button:enabled')
+        office.find('.notice', 'Changed books: 1')
+        self.upload('delivery', f'ISBN,Qty,Discount %\n{isbn(56)},2,40\n{isbn(56)},1,45\n')
+        office.click('#replaces option', 'twice.csv')
+        office.find('.quantities td', 'Line total €35.00')
+        office.click('.confirm button:enabled')
+        office.find('.notice', 'The list is saved')
+        self.assertEqual((3, 3500), self.value(item))
+
+    def test_doubtful_amounts_and_taxes_take_an_answer(self) -> None:
+        office = self.office
+        self.add('Sums', 2140, stock=0, isbn=isbn(57))
+        self.upload('delivery', f'ISBN,Qty,Price,Discount %,Total\n{isbn(57)},10,20.00,42,150.00\n')
+        office.find('.notice', 'leave open what you pay')
+        office.click('.remarks button', 'Take its total')
+        office.find('.invoice-total', '€150.00')
+        self.upload('catalogue', 'Handle,Title,Type,Variant Price,Variant Inventory Qty,Variant Taxable\n'
+                                 'stamp,Stamp,Post,0.95,5,FALSE\npen,Pen,Post,2.00,5,TRUE\n')
+        office.find('.notice', 'another tax or price')
+        self.look('doubtful-tax')
+        office.click('.doubt button', 'Take the rows despite')
+        office.find('.rows.added td', 'Stamp')
+
+    def test_a_sale_during_the_preview_of_a_count_needs_a_recount(self) -> None:
+        office = self.office
+        sold, quiet = (self.add(title, isbn=isbn(60 + n)) for n, title in enumerate(('Brisk', 'Quiet')))
+        count = f'ISBN,Counted\n{isbn(60)},7\n{isbn(61)},5\n'
+        self.upload('count', count)
+        office.find('.confirm button:enabled')
+        self.sell(sold, 3)
+        office.click('.confirm button:enabled')
+        office.find('.notice .book-name', 'Brisk')
+        self.assertEqual((6, 9), (self.stock(sold), self.stock(quiet)))
+        self.look('recount')
+        office.click('.confirm button:enabled')
+        office.find('.refused tr', 'Brisk\nThe book was sold or changed during the preview. Count it again.')
+        self.assertEqual((6, 5), (self.stock(sold), self.stock(quiet)))
+
+        def sell_first(forward: Any) -> Any:
+            self.sell(sold)
+            return forward()
+        self.upload('count', count)
+        office.find('.confirm button:enabled')
+        self.proxy.faults['POST'].append(sell_first)
+        office.click('.confirm button:enabled')
+        office.find('.refused tr', 'Count it again.')
+        self.assertEqual(5, self.stock(sold))
+
+    def test_a_return_names_its_delivery_and_is_listed(self) -> None:
+        office, item = self.office, self.add('Rivals', 2140, stock=0, isbn=isbn(70), supplier='Quay')
+        self.deliver(item, 30, 'Quay 17', purchase_price=1000)
+        self.deliver(item, 1, 'Tide 4', purchase_price=1300)
+        for _ in range(10):
+            self.ask('POST', '/v1/supplier-returns', {'supplier': 'Oldest', 'lines': [{'item': self.add('Spare')}]})
+        self.open_list('Supplier returns')
+        chosen = f'[name=delivery-{item}] option:checked'
+        office.scan(isbn(70))
+        office.find(chosen, '1 × €13.00 · Tide 4')
+        office.type('.copies input', '20\n')
+        office.find(chosen, '30 × €10.00 · Quay 17')
+        office.click(SELL)
+        office.find('.notice', 'Expect a credit of €200.00')
+
+        office.scan(isbn(70))
+        self.choose(f'delivery-{item}', 'Quay 17')
+        office.scan(isbn(70))       # a further copy keeps the choice
+        self.choose(f'delivery-{item}', 'Tide 4')
+        office.scan(isbn(70))
+        office.find('.scanned .awaits', 'brought fewer copies')
+        self.look('return-delivery')
+        office.click(SELL)
+        office.find('.past-returns tbody tr:first-child', '€39.00')
+        self.assertEqual(10, len(office.all('.past-returns tbody tr')))
+        office.click('.past-returns .more button')
+        office.find('.past-returns tbody tr:nth-child(12)', 'Oldest')
+        office.click('.past-returns tr:nth-child(2) a')
+        slip, = office.sheets()
+        self.assertRegex(slip, '(?s)Quay 17.*€200.00')
+
+    def test_the_supplier_of_a_return_follows_its_books(self) -> None:
+        office = self.office
+        ebb = self.add('Ebb', isbn=isbn(80), supplier='Berth', topic='Coast')
+        flood = self.add('Flood', isbn=isbn(81), supplier='Tide', topic='Coast', minimum=2)
+        office.open('/office?unsold&topic=Coast&supplier=berth')
+        self.wait_texts('[name=supplier] option:checked', ['Berth'])
+        self.assertNotIn('berth', office.run(TEXTS, '[name=supplier] option'))
+        self.choose('supplier', 'All')
+        office.click(f'[name=return-{ebb}]')
+        office.click('.selection a')
+        wait_until(lambda: office.value('supplier') == 'Berth', what='the supplier of the ticked book')
+        office.back()
+        for item in flood, ebb:
+            office.click(f'[name=return-{item}]')
+        office.click('.selection a')
+        office.wait_lines([('Flood', 9)])
+        wait_until(lambda: office.value('supplier') == 'Tide', what='the supplier of the remaining book')
+
+        office.back()
+        office.click(f'[name=return-{flood}]')
+        office.scan(isbn(81))       # a scan clears the minimum, as a tick does
+        office.click('.selection a', '1 copy')
+        office.find('.scanned', 'Minimum')
+        office.click(SELL)
+        office.find('.past-returns tbody tr:first-child', 'Tide')
+        self.assertEqual(0, self.supply(flood)['minimum'])
+
+    def test_the_movements_of_a_month(self) -> None:
+        office, item = self.office, self.add('Moving', 2140, stock=0)
+        self.deliver(item, 10, 'Quay 18', purchase_price=1000)
+        self.sell(item, 4)
+        today = self.ask('GET', '/v1/reports/stock')['at']
+        report = self.ask('GET', f'/v1/reports/stock-movements?from={today[:8]}01&to={today}')
+        amounts = [report[name] for name in 'opening bought sold sent_back counted revalued closing'.split()]
+        office.go('Stock value')
+        self.wait_texts('.stock-movements td', [f'{"-" * (one < 0)}€{abs(one) / 100:,.2f}' for one in amounts])
+        office.run('arguments[0].scrollIntoView()', office.find('.stock-movements'))
+        office.look('stock-movements')
+        row, = self.download('stock-movements', '.stock-movements')
+        self.assertEqual(f'{report["sold"] / 100:.2f}', row['sold'])
+        self.assertLessEqual(report['sold'], -4000)
+        office.click('[name=month] option:nth-child(3)')
+        self.wait_texts('.stock-movements td', ['€0.00'] * 7)
+
+    def test_books_finds_scanned_goods(self) -> None:
+        self.add('Tote bag', stock=0, sku=counter_test.UPC, counter_only=True, untracked=True)
+        self.office.go('Books')
+        self.office.find('[role=search] input')
+        self.office.scan('0' + counter_test.UPC)
+        self.wait_texts('.books a', ['Tote bag'])
 
     def test_a_first_price_values_the_copies_and_a_later_one_only_when_told_to(self) -> None:
         office, item = self.office, self.add('Atlas', 2140, stock=4)
@@ -139,7 +372,8 @@ class Buying(counter_test.AtTheCounter):
     def test_the_value_and_the_margins(self) -> None:
         office, known = self.office, {'topic': 'Sea', 'supplier': MARKUP}
         tides = self.add('Tides', 2140, stock=40, purchase_price=1100, **known)
-        loss = self.add('Remainder', 535, stock=3, purchase_price=800, topic='Sea', supplier='Pier')
+        loss = self.add('Remainder', 2140, stock=3, purchase_price=800, topic='Sea', supplier='Pier')
+        self.ask('PATCH', f'/v1/books/{loss}', {'cost': 535})
         unknown = self.add('Heirloom', stock=5, **known)
         self.sell(tides, 3, cost=1926)
         self.sell(loss)
@@ -187,6 +421,7 @@ class Buying(counter_test.AtTheCounter):
         office.click('.page-head a', 'unsold')
         self.choose('supplier', 'Jetty')
         self.wait_texts('.unsold td a', ['Dusty', 'Held', 'Scanned'])
+        self.wait_texts('.unsold [data-label="Last sale"]', ['Never', 'Ordered, still here', 'Never'])
         self.assertEqual(3, len(self.download('unsold-since')))
         office.click('[name=all]')
         office.find('.selection a', '8 copies')

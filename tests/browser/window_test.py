@@ -147,6 +147,22 @@ class Window(unittest.TestCase):
         owner.find('.notice', 'The page is removed.')
         self.assertEqual(404, self.shop.get('/?page=terms').status)
 
+    def test_saving_waits_for_a_cover(self) -> None:
+        owner = self.owner
+        item = self.ask('POST', '/v1/books', {'title': 'Slow', 'topic': 'Essays', 'cost': 900, 'stock': 1})['id']
+        self.addCleanup(self.ask, 'PATCH', f'/v1/books/{item}', {'listed': False})
+        owner.open_book(item)
+        owner.fill(publisher='Slow Press')
+        owner.run_offline(True)
+        self.addCleanup(owner.run_offline, False)
+        self.choose('.cover-file', {'photo.png': noise_png(21, 30)})
+        owner.find('.save-bar', 'Saving waits for the picture.')
+        owner.click('.save-bar .main')
+        owner.go('Counter')
+        owner.run_offline(False)
+        wait_until(lambda: 'publisher' in self.ask('GET', f'/v1/books/{item}'), what='the saved book')
+        self.assertIn('cover', self.ask('GET', f'/v1/books/{item}'))
+
     def test_covers(self) -> None:
         owner, small = self.owner, noise_png(20, 30)
         owner.open_book(3)

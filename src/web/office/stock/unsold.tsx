@@ -84,10 +84,11 @@ function UnsoldRow({row, chosen, since, price}: {row: Row; chosen?: number; sinc
 
 function SelectionBar({rows}: {rows: Row[]}): JSX.Element {
     const chosen = chosen_copies(), free = rows.filter(row => row.book.stock > 0), has_all = free.length > 0 && free.every(({item}) => chosen.has(item));
+    const has_hidden = rows.filter(({item}) => chosen.has(item)).length < chosen.size;
     return (
         <div class="buttons selection">
             <label class="option"><input type="checkbox" name="all" checked={has_all} disabled={free.length === 0} onChange={() => (has_all ? untick : tick)(free)} />{words.tick_all}</label>
-            {list.lines.length > 0 && <ClearButton list={list} />}
+            {has_hidden && <ClearButton list={list} />}
             {list.lines.length > 0 && <a class="button main" href="?returns">{words.go_on(copies_text(list.lines))}</a>}
         </div>
     );
