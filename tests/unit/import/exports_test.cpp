@@ -91,6 +91,8 @@ TEST_CASE("a barcode that is no ISBN becomes the SKU", "[import]") {
     const std::string file = square + "SKU,GTIN\na,Puzzle,5,PZ-1,4006381333931";
     CatalogFileOptions options = shop_in("EUR");
     CHECK(contents(file, options).books.at(0).sku == "4006381333931");
+    for (const char* saved : {"\"12,345,678,905\"", "12345678905.0", "'012345678905"})
+        CHECK(contents(square + "GTIN\na,Puzzle,5," + saved, options).books.at(0).sku == "012345678905");
     options.columns = {{"sku", "SKU"}};
     CHECK(contents(file, options).books.at(0).sku == "PZ-1");
 }

@@ -141,12 +141,15 @@ TEST_CASE("a line is read so that it adds up, or is a question", "[import]") {
         {"RRP,Discount,Total", "20.00,42,200.00", "42.000%"},
         {"RRP,Total", "20.00,116.00", "=11600"},
         {"RRP,Total", "20.00,216.00", "?"},
+        {"Unit price,Price,Discount", "11.60,20.00,42", "1160"},
+        {"Unit price,Price,Discount", "14.00,20.00,42", "?"},
         {"RRP,Net", "20.00,11.60", "1160"},
         {"RRP,Discount,Net Price", "20.00,42,116.00", "=11600"},
         {"RRP,Discount,Net Price", "20.00,42,11.60", "1160"},
         {"RRP,Discount,Net Price", "20.00,42,14.00", "?"},
         {"Unit cost,VAT %,Total", "11.60,7,124.12", "=11600"},
         {"Unit cost,Ext. cost", "5.00,56.05", "?"},
+        {"Unit cost,Ext. cost", "5.00,TBC", "500"},
     }));
     const std::string file = "ISBN,Qty," + columns + "|#,10," + cells;
     INFO(file);

@@ -111,8 +111,8 @@ TEST_CASE("a purchase price does not replace a selling price", "[import]") {
                              "Titel;Preis;Rabatt %\nEmma;6;40", "Title,Unit price,Amount\nEmma,6,12"}) {
         CHECK(first_row(file, options).keeps_cost);
         CHECK_THAT(all_of(file, options).notes, Contains("looks like an invoice"));
-        const auto delivered = to_patch(first_row(file, meant_as(Purpose::delivery)));
-        CHECK(delivered.has("cost") == delivered.has("purchase_discount")); // the discount applies to it
+        const bool needs_price = std::string_view(file).ends_with(";40"); // for its discount, without a total
+        CHECK(to_patch(first_row(file, meant_as(Purpose::delivery))).has("cost") == needs_price);
     }
     const std::string both = "Title,Qty,Unit Price,RRP,Discount\nEmma,2,6,10,40%";
     CHECK_FALSE(first_row(both, options).keeps_cost);

@@ -220,10 +220,11 @@ Cell computed(double value, const Cell& source) {
 /// For a line without a total. False if its prices and its discount contradict each other.
 bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     if (line.of("discount").empty()) return true;
-    const auto lists = line.of("list"), plain = line.of("plain"),
-               nets = line.of(lists.empty() ? "net" : "net plain");
+    const auto lists = line.of("list"), plain = line.of("plain");
+    const bool has_two_prices = plain.size() > 1 && !line.agree(plain[0].value, plain[1].value, 1);
+    const auto nets = line.of(lists.empty() && !has_two_prices ? "net" : "net plain");
     const std::string_view gross = lists.empty() ? "plain" : "list";
-    if (lists.empty() && !plain.empty() && book.has("purchase_discount") &&
+    if (lists.empty() && !has_two_prices && !plain.empty() && book.has("purchase_discount") &&
         (nets.empty() || line.is_plain_sum(nets[0].value, gross, 1)))
         book.put("price", line.cell_of(*plain[0].column)); // the shop takes the discount off it
     if (nets.empty()) return true;
@@ -234,7 +235,7 @@ bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
                 return true;
             }
     const auto& [column, value] = nets.front();
-    if (book.has("purchase_discount") && line.is_plain_sum(value, gross, 1)) {
+    if (book.has("purchase_discount") && !has_two_prices && line.is_plain_sum(value, gross, 1)) {
         keep_only(book, "purchase_discount", Cell(book.cells.at("purchase_discount")));
         return true;
     }
@@ -337,6 +338,8 @@ void Columns::settle_purchase(const TextRecord& row, const CatalogFileOptions& o
     const double copies =
         static_cast<double>(parse_count(book.text("stock"), 0).value_or(book.has("stock") ? 0 : 1));
     const auto total = book.has("purchase_total") ? line.at(find("purchase_total")) : std::nullopt;
+    if (!total && (book.has("purchase_price") || book.has("net_price") || book.has("purchase_discount")))
+        book.cells.erase("purchase_total"); // a word such as "TBC"
     if (copies <= 0 || total.value_or(0) < 0) return;
     if (std::ranges::any_of(options.columns, [](const auto& one) { return is_purchase_field(one.first); })) {
         const auto price = line.at(find("purchase_price")), off = line.at(find("purchase_discount"));

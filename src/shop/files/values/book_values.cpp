@@ -89,6 +89,17 @@ bool is_own_code(Field kind, const std::string& text) {
     return kind != "isbn" || !is_digit(text.front()) || digits < 9 || digits > 10;
 }
 
+/// A barcode that a spreadsheet has saved as a number loses its separators, and a UPC gets its zero back.
+std::string as_scanned(const std::string& barcode) {
+    constexpr std::size_t digits_min = 8, upc_digits = 12;
+    std::string digits = split_quantity(barcode).number;
+    if (digits.ends_with(".0") || digits.ends_with(",0")) digits.resize(digits.size() - 2);
+    std::erase_if(digits, [](char c) { return c == ',' || c == '.' || c == ' '; });
+    if (std::ranges::any_of(barcode, is_ascii_letter) || !all_digits(digits) || digits.size() < digits_min)
+        return barcode;
+    return digits.size() == upc_digits - 1 ? '0' + digits : digits;
+}
+
 } // namespace
 
 BookValues::BookValues(const CatalogFileOptions& options, Notes& notes) : options_(options), notes_(notes) {
@@ -388,11 +399,11 @@ std::optional<std::string> BookValues::sku_of(const RawBook& raw, BookRow& row) 
             continue;
         const bool scans = kind == "barcode" ? !parse_isbn_cell(text, false).destroyed
                                              : kind == "isbn" && all_digits(text) && text.size() >= 8;
-        if (scans && !sku.empty() && sku != text)
+        if (scans && !sku.empty() && sku != text && sku != as_scanned(text))
             notes_.count("barcode-sku", row.line,
                          "the barcode replaces the SKU, so that it scans; --columns=sku=NAME keeps the SKU",
                          sku);
-        if (scans || sku.empty()) sku = text;
+        if (scans || sku.empty()) sku = scans ? as_scanned(text) : text;
         if (scans) break;
     }
     const IsbnCell code = parse_isbn_cell(sku, false);
