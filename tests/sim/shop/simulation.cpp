@@ -130,7 +130,7 @@ Simulation::Simulation(const Options& options)
     const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault && !options.suspicions;
     if (options.wrong_clock || (options.seed % 20 == 10 && may_have_wrong_clock)) plan_wrong_clock();
     if (scenario_.payments) add_stripe();
-    if (has_counter(options)) seen_.till.emplace();
+    if (has_counter(options)) seen_.till = Observations::Till();
     add_hosts();
     if (seen_.wrong_host && one_in(2)) set_wrong_clock();
     choose_former_hosts();
