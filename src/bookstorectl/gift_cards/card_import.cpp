@@ -44,7 +44,7 @@ awaitable<void> send_cards(Context& context, std::vector<CardOutcome>& cards,
         for (const CardOutcome* card : part)
             batch.gift_cards.push_back({{card->row.code}, card->row.balance});
         auto request = request_to(http::Verb::post,
-                                  dry_run ? "/v1/gift-card-batches?dry_run=1" : "/v1/gift-card-batches",
+                                  dry_run ? "/v1/gift-card-batches?dry_run=true" : "/v1/gift-card-batches",
                                   record::to_json(batch));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);

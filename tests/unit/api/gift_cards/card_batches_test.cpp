@@ -47,8 +47,8 @@ struct Batches : counter::Counter {
 TEST_CASE_METHOD(Batches, "a repeated batch and a preview add no money", "[api][gift cards]") {
     shop.restart_all();
     CHECK(result("former 1", 5000) == "same");
-    CHECK(result("FORMER-2", 700, false, "?dry_run=1") == "added");
-    CHECK(result("FORMER-1", 700, true, "?dry_run=1") == "updated");
+    CHECK(result("FORMER-2", 700, false, "?dry_run=true") == "added");
+    CHECK(result("FORMER-1", 700, true, "?dry_run=true") == "updated");
     CHECK(result("FORMER-2", 0) == "empty");
     send(card("FORMER-1", 700))
         .expect(200, R"({"results": [{"result": "differs", "former_balance": 5000}]})");
