@@ -49,7 +49,7 @@ class PurchaseFiles(ShelfTest):
         note = f'id,Qty,RRP,Net Price\n{first},1,20.00,11.60\n{second},10,20.00,116.00'
         self.assertIn('line 3: the purchase price is above', self.send('restock', note, status=1))
         self.assertEqual(0, self.value('moors'))
-        self.assertIn('total of the delivery: 1171.60', self.send('restock', note, '--confirm=purchase-price'))
+        self.assertIn('total of the delivery: 1,171.60', self.send('restock', note, '--confirm=purchase-price'))
         catalogue = 'Title,Category,Price,Stock,Unit cost\nFen,fens,20.00,1,11.60\nMire,fens,20.00,1,116.00'
         self.assertIn('--confirm=purchase-price', self.send('import', catalogue, '--clients=1', status=1))
         self.assertIn('2 books added', self.send('import', catalogue, '--clients=1', '--confirm=purchase-price'))
@@ -60,7 +60,7 @@ class PurchaseFiles(ShelfTest):
         self.assertEqual((1160, 11600), (self.paid(item), self.value('dunes')))
         self.send('restock', f'id,Qty,Extended cost\n{item},200,538.92', f'--replaces={self.last_import()}')
         self.assertEqual(53892, self.value('dunes'))
-        self.send('restock', f'id,Qty,Discount %\n{item},10,42\n{item},1,100')
+        self.send('restock', f'id,Qty,Discount %\n{item},10,42\n{item},2,100')
         self.assertEqual(53892 + 11600, self.value('dunes'))
 
 
