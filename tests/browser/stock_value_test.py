@@ -354,7 +354,7 @@ class Buying(counter_test.AtTheCounter):
         office.choose_file(file)
         office.click('.doubt button', 'Net')
         office.find('.quantities td', 'Purchase price €6.00')
-        office.click('#replaces option:last-child')
+        office.click('#replaces option', 'note.csv')
         office.find('.quantities td', '4 → 4')
         office.click('.confirm button:enabled')
         office.find('.notice', 'The list is saved')
