@@ -118,7 +118,7 @@ constexpr CommandOption stock_options[] = {
     {"add-new", "", "Adds the file's unknown titles."},
     {"rows", "LINE=ANSWER,...",
      "The answer for a line: take, skip or its copies, e.g.\n2=4,7=skip,all=take. all: the other "
-     "questions.\nNotes=take answers for the column Notes."},
+     "questions.\nNotes=take answers for the column Notes, and\nunknown=skip leaves out all unknown books."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
     {"reason", "TEXT", "For the journal, e.g. the number of the invoice."},
     {"key", "K", "With --file: the same key again changes nothing more."},

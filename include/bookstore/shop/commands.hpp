@@ -259,6 +259,7 @@ struct ImportedBook : Book {
     std::string purchase_discount = {}; ///< gives the purchase price of a row that has none
     /// Values the copies in `stock`. It gives the purchase price, too, unless the row has one.
     std::optional<std::int64_t> purchase_total = {};
+    std::string former_sku = {}; ///< replaces `sku`, a barcode, if only this one finds a book
     static constexpr auto fields() {
         // The index of a field is stored, so later fields of Book must follow the last one here.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
@@ -270,7 +271,9 @@ struct ImportedBook : Book {
                list(field("exported", &ImportedBook::exported, optional_since(11))) +
                record::slice<18>(Book::fields()) +
                list(field("purchase_discount", &ImportedBook::purchase_discount, purchase_discount_rules),
-                    field("purchase_total", &ImportedBook::purchase_total, purchase_total_rules));
+                    field("purchase_total", &ImportedBook::purchase_total, purchase_total_rules),
+                    field("former_sku", &ImportedBook::former_sku,
+                          {.max = sku_rules.max, .since = 15, .optional = true}));
     }
     bool operator==(const ImportedBook&) const = default;
     record::Problem problem() const;

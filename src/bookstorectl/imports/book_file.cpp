@@ -43,6 +43,10 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     return pairs;
 }
 
+bool skips_unknown(const Options& options) {
+    return parse_pairs(options, "rows")["unknown"] == "skip";
+}
+
 shop::CatalogFileOptions file_options(const Options& options) {
     shop::CatalogFileOptions wanted;
     wanted.encoding = options.setting("encoding").value_or("");
@@ -50,6 +54,7 @@ shop::CatalogFileOptions file_options(const Options& options) {
     wanted.columns = parse_pairs(options, "columns");
     wanted.defaults = parse_pairs(options, "defaults");
     wanted.rows = parse_pairs(options, "rows");
+    if (skips_unknown(options)) wanted.rows.erase("unknown");
     for (const auto& [line, book] : parse_pairs(options, "match"))
         if (book == "skip") wanted.rows[line] = book; // before the reader adds it to another row
     const char* all = options.has("update-stock") ? "price,stock" : options.has("update") ? "price" : "";

@@ -55,4 +55,7 @@ private:
     std::shared_ptr<Copy> copy_;
 };
 
+/// Whether --rows=unknown=skip leaves out all books that the shop does not have. Throws UsageError.
+bool skips_unknown(const Options& options);
+
 } // namespace bookstore::ctl

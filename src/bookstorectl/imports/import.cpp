@@ -66,7 +66,8 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     if (!no_shop.empty())
         report.notes.emplace_back(
             "no shop has named its currency, so prices have two decimals; see --currency");
-    if (file.has_if_known) co_await importer.leave_out_unknown(open_rows(input.open(), wanted));
+    if (file.has_if_known || (quantities && skips_unknown(options)))
+        co_await importer.leave_out_unknown(open_rows(input.open(), wanted));
     if (!context.json() || quantities)
         (quantities ? context.err : context.out) << report.reading(context.style) << std::flush;
     // A row without an id must not take the id of a later row.
@@ -86,9 +87,10 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     for (const std::string& warning : report.warnings())
         context.warn(warning);
     if (report.stops())
-        throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
-                            "--rows=LINE=skip leaves a row out" +
-                            (importer.corrects() ? ", as if its copies had not come" : ""));
+        throw CommandFailed(
+            "nothing was changed, because of these rows:\n" + report.problems_text() +
+            "--rows=unknown=skip leaves out all unknown books, and --rows=LINE=skip leaves a row out" +
+            (importer.corrects() ? ", as if its copies had not come" : ""));
     if (report.doubted_prices > 0 && !dry && !confirms(options, "purchase-price"))
         throw CommandFailed("nothing was changed: the purchase price is above the selling price in " +
                             quantity_of(report.doubted_prices, "row", "rows") +

@@ -460,7 +460,7 @@ boost::json::object ImportReport::json() const {
     if (!taken.empty()) out["taken_from_orders"] = boost::json::parse(record::to_json(taken));
     if (!put_aside.empty()) out["put_aside"] = boost::json::parse(record::to_json(put_aside));
     if (purpose == shop::Purpose::prices) out["unknown"] = unknown;
-    if (costs.priced > 0) out["purchase_total"] = total_of(*this);
+    if (costs.priced > 0 && costs.discounted == 0) out["purchase_total"] = total_of(*this);
     if (lists_quantities(purpose)) {
         out["books"] = boost::json::parse(record::to_json(booked));
         return out;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <format>
+
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
 
@@ -85,10 +87,12 @@ Importer::Importer(Context& context, ImportReport& report)
 
 awaitable<void> Importer::leave_out_unknown(CatalogFile rows) {
     constexpr std::size_t batch_rows = 50;
+    const bool takes_all = skips_unknown(context_.options);
     std::vector<BookRow> batch;
     while (auto row = rows.next()) {
+        const bool may_be_left_out = row->if_known || (takes_all && !row->left_out && row->problems.empty());
         if (row->number % rows_between_signals == 0) co_await check_interruption(context_);
-        if (row->if_known && !chosen_.contains(row->line)) batch.push_back(std::move(*row));
+        if (may_be_left_out && !chosen_.contains(row->line)) batch.push_back(std::move(*row));
         if (batch.size() == batch_rows) co_await look_up(std::exchange(batch, {}));
     }
     if (!batch.empty()) co_await look_up(std::move(batch));
@@ -237,6 +241,12 @@ awaitable<void> Importer::look_up(std::vector<BookRow> batch) {
         const shop::ImportResult& result = answer.results[i];
         if (result.reason != "unknown" && (result.reason != "repeated" || result.item != ItemId{})) continue;
         unknown_lines_.insert(batch[i].line);
+        if (const Book& book = batch[i].book; !batch[i].if_known)
+            context_.warn(std::format("line {} is left out: the shop does not have {}", batch[i].line,
+                                      printable(!book.isbn.empty()    ? book.isbn
+                                                : !book.sku.empty()   ? book.sku
+                                                : !book.title.empty() ? book.title
+                                                                      : "item " + decimal(book.id))));
         if (!quantities_ && !batch[i].book.isbn.empty()) ++report_.unknown;
     }
 }

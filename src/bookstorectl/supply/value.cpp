@@ -107,6 +107,8 @@ awaitable<int> return_books(Context& context) {
                                     options.has("clear-minimum")};
         const shop::EntryNumber delivery{
             static_cast<std::uint64_t>(options.number("delivery", 0, 1, shop::entry_number_max))};
+        if (options.has("delivery") && options.arguments.size() > 1)
+            throw UsageError("--delivery: allowed only with one book, because each has its own numbers");
         for (const std::string& argument : options.arguments) {
             const Line line = co_await find_line(context.shop, argument);
             back.lines.push_back({line, delivery});
@@ -148,7 +150,7 @@ constexpr CommandOption margins_options[] = {
 constexpr CommandOption supplier_return_options[] = {
     {"supplier", "NAME", "Who gets the books."},
     {"reason", "TEXT", "For the slip, e.g. the supplier's authorisation."},
-    {"delivery", "ENTRY", "The delivery that the copies came with, by its number\nin `journal --item`."},
+    {"delivery", "ENTRY", "With one book: the delivery of its copies, by its number\nin `journal --item`."},
     {"clear-minimum", "", "`reorder` does not suggest these books again."},
     {"key", "K", "The same key again is the same return."},
     {"slip", "NUMBER", "Only prints the slip of this return."},

@@ -48,6 +48,9 @@ namespace {
 
 /// The copies that a patch adds at a price.
 std::optional<PurchasedCopies> purchase_in(const Catalog& catalog, ItemId item, const BookEdit& given) {
+    if (given.revalue && given.purchase_price == 0 &&
+        catalog.rules_level() >= 15) // the copies become free ones
+        return PurchasedCopies{item, 0, 0, LineTotal()};
     if (given.revalue || given.delta <= 0 || (!given.purchase_price && !given.purchase_total))
         return std::nullopt;
     return purchase_of(catalog, {item, given.delta.value_or(0)}, given.purchase_price.value_or(0),
@@ -68,6 +71,8 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, record::Patch<BookEdit> 
         std::erase(patch.members, "purchase_price");
         patch.values.purchase_price = bought->price;
         if (!bought->is_free()) patch.members.emplace_back("purchase_price");
+    } else if (patch.values.purchase_price == 0 && catalog.rules_level() >= 15) {
+        patch.values.purchase_price.reset();
     }
     Edited edit = edited(*book, patch);
     if (patch.has("stock")) edit.book.stock = stock_set_to(catalog, *book, edit.book.stock, false);
@@ -85,7 +90,8 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, record::Patch<BookEdit> 
 
     if (patch.has("stock") && catalog.rules_level() >= 11) entry.count = Count{{item}};
     if (patch.values.revalue)
-        entry.purchase = Purchasing{.revalues = true};
+        entry.purchase = Purchasing{.lines = bought ? std::vector{*bought} : std::vector<PurchasedCopies>(),
+                                    .revalues = true};
     else if (bought)
         entry.purchase = Purchasing{{*bought}};
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));

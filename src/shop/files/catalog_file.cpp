@@ -345,6 +345,8 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
     }
     patch.values.purchase_total = row.purchase_total;
     if (row.purchase_total) patch.members.emplace_back("purchase_total");
+    patch.values.former_sku = row.former_sku;
+    if (!row.former_sku.empty()) patch.members.emplace_back("former_sku");
     patch.values.exported = row.exported;
     if (row.exported != 0) patch.members.emplace_back("exported");
     return patch;

@@ -88,6 +88,13 @@ class Corrections(DeliveryTest):
             self.assertEqual([3, 5, 1], [book['stock'] for book in books if book.get('listed', True)])
             self.assertEqual(-3, self.spare(self.item))
 
+    def test_one_answer_leaves_out_all_unknown_books_of_a_count(self):
+        counted = [(self.item, 9), *((900_000 + i, 1) for i in range(40))]
+        self.assertIn('--rows=unknown=skip', self.note(counted, command='count', status=1))
+        said = self.note(counted, '--rows=unknown=skip', command='count')
+        self.assertEqual(40, said.count('is left out: the shop does not have'))
+        self.assertEqual(6, self.spare(self.item))
+
     def test_a_later_count_stands_until_it_is_undone(self):
         delivery = self.deliver((self.item, 12))
         self.note([(self.item, 9)], command='count')

@@ -77,6 +77,7 @@ TEST_CASE("cards that no longer pay, and sums, are left out", "[import][gift car
     CAPTURE(name);
     CHECK(cards("Code,Balance," + name + "\nCARD01,15.00," + good + "\nCARD02,20.00," + bad +
                 "\nGrand total,35.00\n") == "CARD01=1500 3:" + reason + " 4:sum");
+    CHECK(cards("code,balance\nCARD01,1\nCARD02,2\nAs of 2026-12-31,3\n") == "CARD01=100 CARD02=200 4:sum");
     CHECK(cards("code,balance\nCARD01,$25.00\n") == "2:currency");
     CHECK(cards("code,balance (GBP)\nCARD01,25.00\n") == "2:currency");
     CHECK(cards("code,balance\nCARD01,1\ncode,balance\nCARD02,2\nAlle Karten,3\nPage 1 of 1\n") ==

@@ -179,6 +179,7 @@ struct BookRow {
     /// In thousandths of a percent. 0 if it is unknown, or if the row has a purchase price or total.
     std::int64_t purchase_discount = 0;
     std::optional<std::int64_t> purchase_total{}; ///< ImportedBook::purchase_total
+    std::string former_sku{};                     ///< the file's SKU, which a barcode has replaced
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
     bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.

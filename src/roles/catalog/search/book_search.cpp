@@ -51,9 +51,17 @@ bool has_author(const StoredBook& book, const std::string& name) {
                                [&](const auto& entry) { return names_author(entry, key); });
 }
 
-/// Searches the details' JSON as text, which is safe because a name is always encoded the same way.
+/// Ignores the spelling, as the reports do. Only the name's JSON is read, which is quicker than the book's.
 bool has_supplier(const StoredBook& book, const std::string& name) {
-    return book.details.find(R"("supplier":)" + record::to_json(name)) != std::string::npos;
+    constexpr std::string_view member = R"("supplier":)";
+    const std::size_t begin = book.details.find(member);
+    if (begin == std::string::npos) return false;
+    std::size_t end = begin + member.size() + 1;
+    while (end < book.details.size() && book.details[end] != '"')
+        end += book.details[end] == '\\' ? 2u : 1u;
+    const std::string_view stored =
+        std::string_view(book.details).substr(0, end + 1).substr(begin + member.size());
+    return shop::spelling_key(stored) == shop::spelling_key(record::to_json(name));
 }
 
 bool passes_filters(const Query& query, const StoredBook& book) {
@@ -95,7 +103,7 @@ struct Candidate {
 class PageFiller {
 public:
     /// Units of work, in proportion to their time.
-    static constexpr std::size_t walk_work = 1, supplier_work = 3, index_work = 10, text_work = 20;
+    static constexpr std::size_t walk_work = 1, supplier_work = 10, index_work = 10, text_work = 20;
 
     /// `words` is null for a list without a search.
     PageFiller(const Query& query, const TextQuery* words, std::size_t books_max, std::size_t bytes_max)

@@ -116,7 +116,7 @@ public:
             deliver(copies, entry_.type == shop::entry_type::book_added ? book_.price : std::nullopt);
         if (is_sold) causes_.add_rest(&StockMovements::sold);
         if (entry_.type == shop::entry_type::supplier_returned) causes_.add_rest(&StockMovements::sent_back);
-        if (revalues) revalue(0);
+        if (revalues) revalue(entry_.purchased().empty() ? 0 : book_.copies()); // a line makes them free
     }
 
 private:
@@ -182,9 +182,9 @@ private:
         Lots all = corrects ? all_deliveries() : Lots();
         if (const auto lot = std::ranges::find(all, mark_.replaces, &DeliveredLot::import);
             lot != all.end()) {
+            if (line) return correct_lots(all, copies, price, stated);
             lot->former.push_back({entry_.number, lot->rate, lot->price});
             if (price) lot->price = price;
-            lot->has_total |= line.has_value();
             return correct({lot, all.end()}, copies, price ? stated : lot->rate);
         }
         if (copies <= 0) return void(move_at_average(book_, copies));
@@ -202,13 +202,30 @@ private:
                                is_addition,
                                !is_addition && !moves_in,
                                line.has_value()};
-        // An entry with several lines for one book keeps its largest, which a return would name.
+        // Of an entry's lines for one book, the last one stays, unless it is a smaller line total.
         if (const auto other = find_delivery(tables_, item_, lot.entry);
             !other || !lot.has_total || other->value() <= lot.value())
             store(lot);
         if (!is_addition) book_.last_delivery = entry_.at;
         shift_value(book_, copies, lot.value());
         causes_.add_rest(kind_of(lot));
+    }
+
+    /// Spreads a corrected line over all rows that its delivery had for the book.
+    void correct_lots(Lots& all, std::int64_t copies, std::optional<std::int64_t> price, Lot line) {
+        std::int64_t done = 0;
+        for (auto lot = all.begin(); lot != all.end(); ++lot) {
+            if (lot->import != mark_.replaces) continue;
+            const std::int64_t change = std::max(copies, -lot->copies), after = lot->copies + change;
+            const Lot share{after, line.worth(done + after) - line.worth(done)};
+            lot->former.push_back({entry_.number, lot->rate, lot->price, change});
+            lot->price = price;
+            lot->has_total = true;
+            correct({lot, all.end()}, change, after > 0 ? share : lot->rate);
+            copies -= change;
+            done += after;
+        }
+        move_at_average(book_, copies);
     }
 
     /// Gives the first of `lots` more or fewer copies, and another rate. Its invoice changes by the whole
@@ -282,8 +299,15 @@ private:
             correct({lot, all.end()}, std::min<std::int64_t>(copies, 0), lot->rate);
             move_at_average(book_, std::max<std::int64_t>(copies, 0));
         } else {
-            lot->price = correction_of(*lot)->price;
-            correct({lot, all.end()}, copies, correction_of(*lot)->rate);
+            for (auto one = all.end(); one != lot;) {
+                --one;
+                const auto former = correction_of(*one);
+                if (former == one->former.end()) continue;
+                const std::int64_t change = one == lot ? copies : -former->copies;
+                one->price = former->price;
+                correct({one, all.end()}, change, former->rate);
+                copies -= change;
+            }
         }
         causes_.add_rest(&StockMovements::counted);
 

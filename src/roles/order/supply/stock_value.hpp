@@ -80,7 +80,10 @@ struct DeliveredLot {
         shop::EntryNumber correction{};
         Lot rate;
         std::optional<std::int64_t> price;
-        static constexpr auto fields() { return list(&Former::correction, &Former::rate, &Former::price); }
+        std::int64_t copies = 0; ///< that the correction has added, if it had a line total
+        static constexpr auto fields() {
+            return list(&Former::correction, &Former::rate, &Former::price, &Former::copies);
+        }
     };
 
     shop::EntryNumber entry{}, import{};

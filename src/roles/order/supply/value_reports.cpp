@@ -48,7 +48,7 @@ using FiguresByKey = boost::unordered_flat_map<std::int64_t, ValueFigures>;
 /// Sums the figures by topic or by supplier. Each sum is kept under the id of its first book.
 void group_books(FiguresByKey& sums, bool by_topic, LedgerTables& tables) {
     std::unordered_map<std::string, std::int64_t> first;
-    tables.sql("SELECT item, iif(?, topic, supplier_key) FROM titles ORDER BY item", by_topic)
+    tables.sql("SELECT item, iif(?, topic, supplier) FROM titles ORDER BY item", by_topic)
         .each([&](const auto& row) {
             const auto own = sums.find(row.integer(0));
             if (own == sums.end()) return;

@@ -101,11 +101,29 @@ StoredBook stored_after(const StoredBook& before, const Edited& edit) {
     return after;
 }
 
+/// The import with each former SKU under which the shop knows a row's goods. Nothing if no row has one.
+std::optional<ImportBooks> with_known_skus(const Catalog& catalog, const ImportBooks& import) {
+    std::optional<ImportBooks> changed;
+    for (std::size_t i = 0; i < import.books.size(); ++i) {
+        const ImportedBook& row = import.books[i].values;
+        if (catalog.inventory.with_sku(row.former_sku) == nullptr ||
+            catalog.inventory.with_sku(row.sku) != nullptr)
+            continue;
+        if (!changed) changed = import;
+        changed->books[i].values.sku = row.former_sku;
+    }
+    return changed;
+}
+
 /// Decides rows while the catalog stays as it is. References outlive it.
 class ImportPlanner {
 public:
     ImportPlanner(const Catalog& catalog, const ImportBooks& import)
-        : catalog_(catalog), import_(import), purpose_(purpose_of(import)), only_(import.only) {
+        : catalog_(catalog),
+          renamed_(with_known_skus(catalog, import)),
+          import_(renamed_ ? *renamed_ : import),
+          purpose_(purpose_of(import)),
+          only_(import.only) {
         if (lists_quantities(purpose_)) only_ = {"stock"};
         if (purpose_ == Purpose::delivery) only_.emplace_back("purchase_price");
         if (purpose_ == Purpose::prices && only_.empty()) only_ = {"cost", "purchase_price"};
@@ -193,22 +211,22 @@ private:
     /// Notes the value of the row's copies, and a price that needs the staff's confirmation.
     void follow_price(const ImportedBook& row, RowDecision& decision) const {
         if (!decision.given_price) return;
-        if (row.stock > 0 && (row.purchase_total || decision.given_price == 0))
-            decision.line = LineTotal{row.stock, row.purchase_total.value_or(0)};
+        const std::int64_t price = *decision.given_price;
+        const bool corrects = is_correction(import_) && row.stock > 0 && price <= amount_max / row.stock;
+        if (row.stock > 0 && (row.purchase_total || price == 0 || corrects))
+            decision.line =
+                LineTotal{row.stock, row.purchase_total ? *row.purchase_total : price * row.stock};
 
-        // Only the ledger knows what a corrected delivery has cost, unless the book still has that price.
+        // Only the ledger knows what a corrected delivery has cost, so each price counts as a change.
         ImportResult& result = decision.result;
-        const ImportRecord* replaced = catalog_.imports.find(import_.replaces);
-        if (replaced != nullptr && result.result == import_result::same &&
-            (decision.line || catalog_.counted(result.item).restocked > replaced->last)) {
+        if (is_correction(import_) && result.result == import_result::same) {
             result.result = import_result::updated;
             result.changed = {"purchase_price"};
         }
 
         const bool uses_price = purpose_ == Purpose::delivery || result.result == import_result::added ||
                                 decision.edit.changes("purchase_price");
-        if (decision.writes() && uses_price &&
-            is_implausible(catalog_, *decision.given_price, decision.edit.book.cost))
+        if (decision.writes() && uses_price && is_implausible(catalog_, price, decision.edit.book.cost))
             result.surprises.emplace_back(surprise::purchase_price);
     }
 
@@ -587,6 +605,7 @@ private:
     }
 
     const Catalog& catalog_;
+    const std::optional<ImportBooks> renamed_;
     const ImportBooks& import_;
     Purpose purpose_;
     std::vector<std::string> only_;         ///< ImportBooks::only, or the members of the purpose

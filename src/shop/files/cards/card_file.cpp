@@ -84,7 +84,8 @@ struct CardHeader {
 std::string names_of(const std::vector<CardColumn>& columns, std::string_view separator) {
     std::vector<std::string> names;
     for (const CardColumn& column : columns | std::views::take(30))
-        if (!column.name.empty()) names.push_back(shown(column.name));
+        if (!column.name.empty() && !has_any_digit(column.name)) // the names of a JSON object may be codes
+            names.push_back(shown(column.name));
     return join(names, separator);
 }
 
@@ -346,8 +347,8 @@ private:
         if (has_any_digit(code) && !code.contains(' ') && balance) return "";
         const bool is_words = !has_any_digit(code) || code.contains(' ');
         if (is_words && mentions(code.empty() ? whole_text(row) : code, card_words("sums"))) return "sum";
-        if (!has_any_digit(code) && balance == sum_ && sum_ > 0 &&
-            (code.empty() || (cards_ > 1 && codes_have_digits_)))
+        const bool is_unlike_codes = has_any_digit(code) ? !codes_have_blanks_ : codes_have_digits_;
+        if (balance == sum_ && sum_ > 0 && is_words && (code.empty() || (cards_ > 1 && is_unlike_codes)))
             return "sum";
         const std::vector<std::string> texts = texts_in(row.cells);
         if (balance || texts.size() > 1) return "";
@@ -407,6 +408,7 @@ private:
         if (const auto [earlier, is_new] = lines_.emplace(plain, line_); !is_new)
             refuse("line " + std::to_string(earlier->second) + " has the same code");
         codes_have_digits_ = codes_have_digits_ && has_any_digit(plain);
+        codes_have_blanks_ = codes_have_blanks_ || code.contains(' ');
         if (plain.size() <= exact_digits_max || !all_digits(card.code)) return;
         ++long_numbers_;
         if (plain.find_first_not_of('0', exact_digits_max) == std::string::npos) ++rounded_numbers_;
@@ -424,7 +426,7 @@ private:
     std::unordered_map<std::string, std::uint64_t> lines_; ///< by code
     std::int64_t sum_ = 0;
     std::size_t cards_ = 0, other_rows_ = 0, long_numbers_ = 0, rounded_numbers_ = 0, whole_numbers_ = 0;
-    bool has_fractions_ = false, codes_have_digits_ = true;
+    bool has_fractions_ = false, codes_have_digits_ = true, codes_have_blanks_ = false;
 };
 
 CardFile read_cards(TextReader& text, const CatalogFileOptions& options) {

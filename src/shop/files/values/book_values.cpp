@@ -399,10 +399,12 @@ std::optional<std::string> BookValues::sku_of(const RawBook& raw, BookRow& row) 
             continue;
         const bool scans = kind == "barcode" ? !parse_isbn_cell(text, false).destroyed
                                              : kind == "isbn" && all_digits(text) && text.size() >= 8;
-        if (scans && !sku.empty() && sku != text && sku != as_scanned(text))
+        if (scans && !sku.empty() && sku != text && sku != as_scanned(text)) {
+            if (!record::check(sku, "sku", sku_rules)) row.former_sku = sku;
             notes_.count("barcode-sku", row.line,
                          "the barcode replaces the SKU, so that it scans; --columns=sku=NAME keeps the SKU",
                          sku);
+        }
         if (scans || sku.empty()) sku = scans ? as_scanned(text) : text;
         if (scans) break;
     }

@@ -111,7 +111,12 @@ std::string html_to_text(std::string_view marked_up) {
         "<body>" + with_letters(has_tags ? std::string(marked_up) : replaced(marked_up, "<", "&lt;"));
     // The parser looks for each end tag among all open elements. Start tags separate the text as well.
     constexpr std::ptrdiff_t nested_tags_max = 5'000;
-    if (std::ranges::count(html, '<') > nested_tags_max) html = replaced(html, "</", "<");
+    if (std::ranges::count(html, '<') > nested_tags_max) {
+        html = replaced(html, "</", "<\1");
+        for (const char* end : {"style", "STYLE", "script", "SCRIPT"}) // these would hide all that follows
+            html = replaced(html, std::string("<\1") + end, std::string("</") + end);
+        html = replaced(html, "<\1", "<");
+    }
     const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
         htmlReadMemory(html.data(), static_cast<int>(html.size()), nullptr, "UTF-8",
                        HTML_PARSE_RECOVER | HTML_PARSE_NOERROR | HTML_PARSE_NOWARNING | HTML_PARSE_NONET |

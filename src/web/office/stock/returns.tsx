@@ -23,7 +23,7 @@ import {copies_text} from './stock_page';
 
 const words = t.returns;
 const list = scan_lists.returns;
-const step = 10;
+const step = 10, listed_deliveries_max = 20;
 
 type Delivery = BookDeliveries['deliveries'][number];
 
@@ -38,13 +38,16 @@ function DeliveryChoice({line, book}: {line: Line; book: Book}): JSX.Element | n
     const {deliveries = []} = useRowDetails<BookDeliveries>(`v1/books/${book.id}/deliveries`, book.version) ?? {}, id = useId();
     if (deliveries.length === 0) return null;
     const chosen = deliveries.find(one => one.delivery === line.delivery) ?? usual_delivery(deliveries, line.copies);
+    // The list may be cut, and the shop also looks at older deliveries.
+    const may_be_older = !line.delivery && deliveries.length === listed_deliveries_max && !(chosen.price && chosen.copies >= line.copies);
     return (
         <div class="labelled">
             <label for={id}>{words.came_with}</label>
-            <select id={id} name={`delivery-${book.id}`} class="field" value={chosen.delivery} onChange={event => list.edit(line.id, {delivery: Number(event.currentTarget.value)})}>
+            <select id={id} name={`delivery-${book.id}`} class="field" value={may_be_older ? 0 : chosen.delivery} onChange={event => list.edit(line.id, {delivery: Number(event.currentTarget.value)})}>
+                {may_be_older && <option value={0} disabled>{words.older_delivery}</option>}
                 {deliveries.map(one => <option key={one.delivery} value={one.delivery}>{delivery_text(one)}</option>)}
             </select>
-            {line.copies > chosen.copies && <p class="small awaits">{words.brought_fewer}</p>}
+            {!may_be_older && line.copies > chosen.copies && <p class="small awaits">{words.brought_fewer}</p>}
         </div>
     );
 }

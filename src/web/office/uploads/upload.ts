@@ -264,7 +264,9 @@ export function rows_to_save(preview: Preview, {purpose}: Answers, chosen: strin
 /** With `fields`, the shop also takes what the dry run has kept from a known book, such as a title in capitals. */
 function as_previewed({item, book, changed = []}: Row): Row['book'] {
     const given = {purchase_price: book.purchase_total && book.stock ? unit_price(book.purchase_total, book.stock) : undefined, ...book};
-    return {id: item, ...Object.fromEntries(Object.entries(given).filter(([member]) => changed.includes(member === 'purchase_discount' ? 'purchase_price' : member)))};
+    // The shop values the stock at a new purchase price only if the row has that stock, changed or not.
+    const members = changed.includes('purchase_price') ? [...changed, 'purchase_discount', ...book.exported ? [] : ['stock']] : changed;
+    return {id: item, ...Object.fromEntries(Object.entries(given).filter(([member]) => members.includes(member)))};
 }
 
 /** Gives the first row of each counted book its version, so that the shop refuses the count if a sale comes just before it. */

@@ -224,11 +224,13 @@ function FieldChoice({preview, chosen, choose}: {preview: Preview; chosen: strin
     );
 }
 
+const unknown_names_max = 200;
+
 function UnknownBooks({preview: {unknown}}: {preview: Preview}) {
     if (unknown.length === 0) return null;
     return (
         <Notice kind="warn">
-            <p>{t.unknown_books(unknown.length)} {unknown.slice(0, 5).map(row => name_of(row.book)).join(' · ')}{unknown.length > 5 && ' …'}</p>
+            <p>{t.unknown_books(unknown.length)} {unknown.slice(0, unknown_names_max).map(row => name_of(row.book)).join(' · ')}{unknown.length > unknown_names_max && ' …'}</p>
             <div class="buttons"><button type="button" class="button" onClick={() => revise({add_new: true})}>{t.add_unknown}</button></div>
         </Notice>
     );

@@ -127,6 +127,34 @@ TEST_CASE_METHOD(Bookkeeper, "a correction counts although a later delivery has 
     is_worth(15, 12000);
 }
 
+TEST_CASE_METHOD(Bookkeeper, "a correction covers all rows that a note had for its book", "[api][value]") {
+    const std::int64_t note = import("delivery", R"([{"id": 1, "stock": 10, "purchase_price": 1200},
+        {"id": 1, "stock": 10, "purchase_price": 1000}, {"id": 1, "stock": 1, "purchase_price": 0}])");
+    const auto [row, value] =
+        GENERATE(table<std::string, int>({{R"({"stock": 21, "purchase_total": 22001})", 22001},
+                                          {R"({"stock": 21, "purchase_price": 1000})", 21000},
+                                          {R"({"stock": 5, "purchase_price": 900})", 4500}}));
+    const std::int64_t correction = correct(note, 3, 21, row);
+    has_moved(filled(R"({"bought": $})", value));
+    undo(correction);
+    is_worth(21, 22000);
+}
+
+TEST_CASE_METHOD(Bookkeeper, "a price of 0 writes the copies off, or removes the book's price",
+                 "[api][value]") {
+    receive(1, 2, R"({"purchase_price": 1000})").expect(200);
+    supply(1, R"({"purchase_price": 0, "revalue": true})").expect(200, R"({"purchase_price": 1000})");
+    receive(1, 1, "{}").expect(200);
+    has_moved(R"({"bought": 3000, "revalued": -2000})");
+    supply(1, R"({"purchase_price": 0})").expect(200, R"({"purchase_price": null})");
+}
+
+TEST_CASE_METHOD(Bookkeeper, "a row with a barcode finds goods that have only its SKU", "[api][value]") {
+    shop.staff.patch("/v1/books/3", R"({"sku": "PZ-1"})").expect(200);
+    import("delivery", R"([{"sku": "4005556123456", "former_sku": "PZ-1", "stock": 3}])");
+    shop.guest.get("/v1/books/3").expect(200, R"({"stock": 5})");
+}
+
 TEST_CASE_METHOD(Bookkeeper, "the shop asks about a purchase price above the selling price", "[api][value]") {
     const auto [verb, target, body] = GENERATE(table<std::string, std::string, std::string>(
         {{"post", "/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1, "purchase_price": 2001}]})"},

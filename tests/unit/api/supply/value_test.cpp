@@ -342,7 +342,7 @@ TEST_CASE_METHOD(Owner, "the staff finds books by their supplier", "[api][value]
         return each(shop.staff.all("/v1/books?limit=1&" + query, "books"), "id");
     };
     CHECK(found("supplier=Quay") == "[1,2]");
-    CHECK(found("supplier=Quay&sort=price") == "[2,1]");
+    CHECK(found("supplier=quay&sort=price") == "[2,1]");
     CHECK(found("supplier=Quay&in_stock=true") == "[2]");
     CHECK(found("supplier=Quay%20%222%22&q=dunes") == "[3]");
     shop.guest.get("/v1/books?limit=1&supplier=Quay").expect(401);
@@ -386,8 +386,8 @@ TEST_CASE("no answer, page, paper, mail or webhook for others than the staff has
     const auto see = [&](const Answer& answer) { seen += answer.response.body; };
     owner.book_note(5, 87654);
     owner.book_note(5, 87655);
-    see(owner.receive(1, 1, R"({"purchase_price": 87656})").expect(200));
-    see(shop.staff.patch("/v1/books/1", R"({"purchase_price": 87657})").expect(200));
+    see(owner.receive(1, 1, R"({"purchase_price": 87656})", "", "?confirm=purchase-price").expect(200));
+    see(shop.staff.patch("/v1/books/1?confirm=purchase-price", R"({"purchase_price": 87657})").expect(200));
     const Answer made = check_out(shop, cart(R"({"delivery": "pickup"})")).expect(201);
     see(made);
     owner.post("/v1/orders/1/payment").expect(200);
