@@ -408,7 +408,7 @@ private:
         if (const auto [earlier, is_new] = lines_.emplace(plain, line_); !is_new)
             refuse("line " + std::to_string(earlier->second) + " has the same code");
         codes_have_digits_ = codes_have_digits_ && has_any_digit(plain);
-        codes_have_blanks_ = codes_have_blanks_ || code.contains(' ');
+        codes_have_blanks_ = codes_have_blanks_ || card.code.contains(' ');
         if (plain.size() <= exact_digits_max || !all_digits(card.code)) return;
         ++long_numbers_;
         if (plain.find_first_not_of('0', exact_digits_max) == std::string::npos) ++rounded_numbers_;
