@@ -693,6 +693,8 @@ bool repeats_delivery(const Catalog& catalog, const ImportBooks& import,
 std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportBooks& import) {
     if (record::check(import)) return InvalidCommand{};
     if ((import.take_from_orders || is_correction(import)) && catalog.rules_level() < 12) return NotReady{};
+    const auto has_total = [](const ImportRow& row) { return row.values.purchase_total.has_value(); };
+    if (catalog.rules_level() < 15 && std::ranges::any_of(import.books, has_total)) return NotReady{};
     if (const ImportRecord* replaced = catalog.imports.find(import.replaces);
         is_correction(import) &&
         (replaced == nullptr || replaced->purpose != import.purpose || replaced->original() != replaced->id))

@@ -15,7 +15,7 @@ std::int64_t on_order_after(std::int64_t copies, const SupplyHistory::Change& ne
 void add_line(std::vector<SentBackLine>& lines, const SentBackLine& line) {
     const auto same = std::ranges::find_if(lines, [&](const SentBackLine& one) {
         return one.item == line.item && one.delivery == line.delivery &&
-               one.quantity + line.quantity <= base::limits::quantity_max;
+               std::cmp_less_equal(one.quantity + line.quantity, base::limits::quantity_max);
     });
     if (same == lines.end())
         lines.push_back(line);
