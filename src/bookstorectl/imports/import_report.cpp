@@ -174,7 +174,8 @@ std::string show_total(const ImportReport& report) {
     if (costs.priced == 0) return "";
     return "total of the delivery: " + amount(total_of(report), report.decimals) +
            (costs.discounted > 0 ? ", with any tax that the list prices include" : "") +
-           (costs.unpriced > 0 ? ", and " + quantity_of(costs.unpriced, "copy", "copies") + " without a price"
+           (costs.unpriced > 0 ? ", and " + quantity_of(costs.unpriced, "copy", "copies") +
+                                     " without a price, which get their book's last one"
                                : "") +
            "\n";
 }

@@ -325,7 +325,7 @@ Handling print_return(const RouteContext& context, http::Request& request, Retur
     co_return paper_response(request, printer);
 }
 
-/// The ledger never forgets a delivery, so the repetition of a booked return passes, too.
+/// The repetition of a booked return passes, too, unless its delivery was undone meanwhile.
 Checking<void> check_deliveries(const RouteContext& context, SentBackLines named, base::TimePoint deadline) {
     std::erase_if(named.lines, [](const auto& line) { return line.delivery == shop::EntryNumber{}; });
     if (named.lines.empty()) co_return Checked<void>();

@@ -29,7 +29,10 @@ SupplierReturnLine slip_line(LedgerTables& tables, const shop::Line& leaving,
 
     line.delivered_at = delivery->at;
     if (delivery->reason != "delivery") line.reason = delivery->reason; // only an unusual reason is shown
-    if (delivery->has_total && delivery->price) line.credit = delivery->rate.worth(line.quantity);
+    // A total that also covers free copies is not what the supplier credits.
+    const std::int64_t at_price = Lot{1, delivery->price.value_or(0)}.worth(delivery->copies);
+    const bool is_rounded = delivery->price && std::abs(at_price - delivery->value()) <= delivery->copies;
+    if (delivery->has_total && is_rounded) line.credit = delivery->rate.worth(line.quantity);
     return line;
 }
 
@@ -85,7 +88,7 @@ BookDeliveries read_deliveries(shop::ItemId item, LedgerTables& tables) {
 SentBackLines find_unknown_deliveries(SentBackLines named, LedgerTables& tables) {
     std::erase_if(named.lines, [&](const shop::SentBackLine& line) {
         const auto lot = find_delivery(tables, line.item, line.delivery);
-        return lot && !lot->is_addition;
+        return lot && lot->copies > 0 && !lot->is_addition;
     });
     return named;
 }

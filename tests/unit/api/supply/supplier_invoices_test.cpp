@@ -237,6 +237,11 @@ TEST_CASE_METHOD(Bookkeeper, "a return is credited at the price of its delivery"
         .expect(201, filled(R"({"credit": 30001, "lines": [{"reason": "Quay 1", "delivery": $}]})", quay));
     send_back(1, 2, tide).expect(201, R"({"credit": 2600, "lines": [{"reason": "Tide 7"}]})");
     send_back(2, 1, tide).expect(404, R"({"type": "urn:bookstored:unknown-delivery"})");
+    const std::int64_t wrong = book_note(10, 500);
+    undo(wrong);
+    send_back(1, 1, wrong).expect(404);
+    const std::int64_t with_free =
+        import("delivery", R"([{"id": 1, "stock": 11, "purchase_price": 1160, "purchase_total": 11600}])");
     deliveries(2).expect(200, R"({"item": 2})");
     deliveries(9).expect(404);
 
@@ -248,6 +253,7 @@ TEST_CASE_METHOD(Bookkeeper, "a return is credited at the price of its delivery"
     shop.staff.get(filled("/v1/supplier-returns?after=$", page.number("/next")))
         .expect(200, R"({"supplier_returns": [{"credit": 30001}], "next": null})");
     shop.staff.get("/v1/supplier-returns?limit=1001").expect(400);
+    send_back(1, 2, with_free).expect(201, R"({"credit": 2320})");
     for (int i = 0; i < 20; ++i)
         receive(1, 1, "{}").expect(200);
     CHECK(deliveries().json("/deliveries").as_array().size() == 20);
