@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <deque>
 #include <system_error>
+#include <utility>
 
 #include <boost/icl/interval_set.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -143,7 +144,7 @@ bool Repeats::was_seen(const std::string& key) {
     return hashes_.contains(hash);
 }
 
-/// Some programs give all variants of a product one SKU.
+/// Some programs give all variants of a product one SKU. Goods that share a barcode keep their own SKU.
 void Repeats::drop_repeated_sku(BookRow& row) {
     Book& book = row.book;
     if (book.sku.empty() || (book.title.empty() && book.isbn.empty())) return;
@@ -154,8 +155,9 @@ void Repeats::drop_repeated_sku(BookRow& row) {
     if (!was_seen(key) || is_same) return;
     notes_.count("sku-repeated", row.line, "an earlier row has the SKU for another book, so it is left out",
                  book.sku);
-    book.sku.clear();
-    std::erase(row.members, "sku");
+    book.sku = std::exchange(row.former_sku, {});
+    if (book.sku.empty()) std::erase(row.members, "sku");
+    drop_repeated_sku(row);
 }
 
 Repeats::Joining Repeats::add_to_earlier(const BookRow& row, const std::string& key) {

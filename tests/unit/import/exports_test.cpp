@@ -97,6 +97,40 @@ TEST_CASE("a barcode that is no ISBN becomes the SKU", "[import]") {
     CHECK(contents(file, options).books.at(0).sku == "PZ-1");
 }
 
+TEST_CASE("goods that share a barcode keep their own SKUs", "[import]") {
+    const Contents read = contents(
+        square + "SKU,GTIN\na,Cat,3,K1,4006381333931\nb,Dog,3,K2,4006381333931\nc,Owl,3,K2,4006381333931",
+        shop_in("EUR"));
+    REQUIRE(read.books.size() == 3);
+    CHECK(Texts{read.books[0].sku, read.books[1].sku, read.books[2].sku} == Texts{"4006381333931", "K2", ""});
+}
+
+TEST_CASE("a note says that the stock of a product with variations is not taken", "[import]") {
+    const auto notes = [](const std::string& stock) {
+        return contents(woocommerce +
+                            "Type,In stock?,Stock,Parent\n1,Cap,,variable,1,10,\n2,Cap - S,5,variation,1," +
+                            stock + ",id:1",
+                        shop_in("EUR"))
+            .notes;
+    };
+    CHECK_THAT(notes("parent"), Contains("stock of their product, which is not taken"));
+    CHECK_THAT(notes(""), Contains("stock of their product, which is not taken"));
+    CHECK_THAT(notes("2"), !Contains("not taken"));
+}
+
+TEST_CASE("a signed or used copy in Shopify gets a variant from its title", "[import]") {
+    const auto variant = [](const std::string& title) {
+        return contents(shopify + "Option1 Value\na," + title + ",5,Default Title", shop_in("EUR"))
+            .books.at(0)
+            .variant;
+    };
+    CHECK(variant("Emma (signed)") == "signed");
+    CHECK(variant("Emma [Used]") == "Used");
+    CHECK(variant("Emma - Signed Edition") == "Signed Edition");
+    for (const char* title : {"Used", "Emma (Classics)", "Guide - Used Cars"})
+        CHECK(variant(title).empty());
+}
+
 TEST_CASE("an export's texts lose only their markup", "[import]") {
     const auto book = [](const std::string& topic, const std::string& text) {
         return contents(square + "Categories,Description\na,Emma,5," + topic + "," + text).books.at(0);

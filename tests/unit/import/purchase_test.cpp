@@ -163,8 +163,10 @@ TEST_CASE("a delivery gives its discounts", "[import]") {
     };
     for (const char* cell : {"42.5", "42,50", "42,5 %", "-42.5%"})
         CHECK(discount(cell) == "42.500%");
-    for (const char* cell : {"REG", "NET", "0", "0,00%", "", "-", "140", "40+5", "4.2.5"})
+    for (const char* cell : {"REG", "NET", "0", "0,00%", "", "-"})
         CHECK(discount(cell) == "-");
+    for (const char* cell : {"140", "40+5", "4.2.5"})
+        CHECK(discount(cell) == "?");
     CHECK(paid(delivery, "ISBN,Qty,Rabatt|#,3,35|@,2,40.00") == "35.000% 40.000%");
     CHECK(paid(delivery, "ISBN,Qty,RRP,Net price,Disc|#,3,9.00,9.00,40|@,2,8.00,5.00,REG") == "40.000% 500");
     CHECK(paid(delivery, "ISBN,Qty,Discount,Unit cost|#,3,40,5.00|@,2,40,") == "? 40.000%");
@@ -175,19 +177,76 @@ TEST_CASE("a discount that may be an amount, a fraction or for cash is asked abo
     for (const char* rows : {"|#,3,24.00|@,2,7.19", "|#,3,0.4|@,2,0.35", "|#,3,2%|@,2,2%"})
         CHECK(paid(delivery, std::string("ISBN,Qty,Discount") + rows) == "- - purchase_discount=Discount");
     CHECK(paid(delivery, "ISBN,Qty,Discount (€)|#,3,24.00") == "- purchase_discount=Discount (€)");
-    CHECK(paid(delivery, "ISBN,Qty,Terms|#,3,5|@,2,0.4", {{"purchase_discount", "Terms"}}) == "5.000% -");
+    CHECK(paid(delivery, "ISBN,Qty,Terms|#,3,5|@,2,0.4", {{"purchase_discount", "Terms"}}) == "5.000% ?");
 }
 
-TEST_CASE("a flawed or foreign purchase price costs no row", "[import]") {
+TEST_CASE("a missing or foreign purchase price costs no row", "[import]") {
     for (const char* file :
-         {"ISBN,Qty,Unit cost|#,3,TBC", "ISBN,Qty,Unit cost|#,3,£5.40", "ISBN,Qty,Unit cost|#,3,1.300",
-          "ISBN,Qty,Unit cost (USD)|#,3,5.40", "ISBN,Qty,Unit cost,Currency|#,3,5.40,GBP",
-          "ISBN,Qty,RRP £,Trade price|#,3,9.00,5.40", "All prices in GBP|ISBN,Qty,Unit cost|#,3,5.40"}) {
+         {"ISBN,Qty,Unit cost|#,3,TBC", "ISBN,Qty,Unit cost|#,3,£5.40", "ISBN,Qty,Unit cost (USD)|#,3,5.40",
+          "ISBN,Qty,Unit cost,Currency|#,3,5.40,GBP", "ISBN,Qty,RRP £,Trade price|#,3,9.00,5.40",
+          "All prices in GBP|ISBN,Qty,Unit cost|#,3,5.40"}) {
         INFO(file);
         CHECK(paid(delivery, file) == "-");
     }
     CHECK_THAT(contents("Title,Price,Unit cost\nEmma,9,-5", shop_in("EUR")).notes,
                Contains("purchase_price is not allowed and is left out"));
+}
+
+TEST_CASE("a word for free copies costs nothing, or is a question beside a price", "[import]") {
+    const std::string word =
+        GENERATE("FREE", "n/c", "F.O.C.", "No charge", "gratis", "Freiexemplar", "offert");
+    INFO(word);
+    CHECK(paid(delivery, "ISBN,Qty,Net price|#,1," + word) == "=0");
+    CHECK(paid(delivery, "ISBN,Qty,Net price|@,2,5.00|#,1," + word) == "500 =0");
+    CHECK(paid(delivery, "ISBN,Qty,RRP,Discount|@,2,9.00,40|#,1,9.00," + word) == "40.000% =0");
+    const std::string file = "ISBN,Qty,Net price,Total|#,2,10.00," + word;
+    CHECK(paid(delivery, file) == "?");
+    CHECK(paid(delivery, file, {}, {{"2", "take"}}) == "=0");
+    CHECK(paid(delivery, "ISBN,Qty,Net price,Total|#,2," + word + ",20.00") == "?");
+}
+
+TEST_CASE("an odd amount is a question about its row, and keeps its column", "[import]") {
+    CHECK(paid(delivery, "ISBN,Qty,Net price|#,2,1O.00") == "?");
+    for (const std::string cell : {"1O.00", "TBC", "1.300"})
+        CHECK(paid(delivery, "ISBN,Qty,Net price|@,1,5.00|#,2," + cell) == "500 ?");
+    CHECK(paid(delivery, "ISBN,Qty,Net price,Total|#,2,10.00,2O.00") == "?");
+    CHECK(paid(delivery, "ISBN,Qty,Net price|#,20,8.125") == "?");
+    CHECK(paid(delivery, "ISBN,Qty,Net price|#,20,8.125", {}, {{"2", "take"}}) == "813=16250");
+    CHECK(paid(delivery, "ISBN,Qty,Net price|#,20,8.1250") == "813=16250");
+    CHECK(paid(delivery, "ISBN,Qty,Net price,Total|#,20,8.125,162.50") == "=16250");
+    CHECK(paid(delivery, "id,Qty,List price,Discount|1,1,9.00,400|2,1,9.00,4|3,1,9.00,40") == "? ? 40.000%");
+}
+
+TEST_CASE("a second discount is a question unless an amount bears it out", "[import]") {
+    const std::string head = "ISBN,Qty,List price,Discount,";
+    for (const std::string cell : {"5%", "5"})
+        CHECK(paid(delivery, head + "Extra discount|#,10,20.00,40%," + cell + "|@,1,9.00,40%,",
+                   {{"stock", "Qty"}}) == "? 40.000%");
+    CHECK(paid(delivery, head + "Extra discount,Total|#,10,20.00,40%,5%,114.00") == "=11400");
+    CHECK(paid(delivery, head + "Discount amount|#,10,20.00,40%,80.00") == "40.000%");
+    CHECK(paid(delivery, head + "VAT|#,10,20.00,40%,7%") == "40.000%");
+}
+
+TEST_CASE("a footer that the lines do not bear out is a question", "[import]") {
+    const auto [footer, questions] = GENERATE(table<std::string, std::string>({
+        {",,,Total,136.00", ""},
+        {",,,Total,163.00", " ?"},
+        {",Total,12,,163.00", " ?"},
+        {",Total,,,12", ""},
+        {",Total RRP,,,240.00", ""},
+        {",Subtotal,,,136.00|,Freight,,,4.00|,Total,,,140.00", ""},
+        {",Subtotal,,,163.00|,Freight,,,4.00|,Total,,,167.00", " ?"},
+        {",Postage,1,4.00,4.00|,Total,,,140.00", " =400"},
+        {",Total,,,145.52|,of which VAT,,,9.52", ""},
+        {",Subtotal,,,136.00|,Discount 5%,,,-6.80|,Total,,,129.20", " ?"},
+        {"Discount 5% -6.80", " ?"},
+        {",Discount,,,0.00|,Total,,,136.00", ""},
+    }));
+    const std::string file =
+        "ISBN,Title,Qty,Net price,Total|#,Emma,10,11.60,116.00|@,Kim,2,10.00,20.00|" + footer;
+    INFO(footer);
+    CHECK(paid(delivery, file) == "=11600 =2000" + questions);
+    CHECK_THAT(paid(delivery, file, {}, {{"all", "skip"}}), !Contains("?"));
 }
 
 TEST_CASE("rows about one book keep their exact cost", "[import]") {

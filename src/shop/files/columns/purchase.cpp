@@ -8,24 +8,45 @@
 namespace bookstore::shop::files {
 namespace {
 
+bool says_free(std::string_view text) {
+    return is_among(key_of(text), word_list("free"));
+}
+
+/// Whether the text is meant as a number other than 0. It may be mistyped.
+bool has_figure(std::string_view text) {
+    return text.find_first_of("123456789") != std::string_view::npos;
+}
+
 bool has_numbers(const Column& column, const Sample& rows) {
-    return std::ranges::any_of(
-        rows, [&](const TextRecord* row) { return number_at(*row, column.index).value_or(0) != 0; });
+    return std::ranges::any_of(rows, [&](const TextRecord* row) {
+        return has_figure(text_at(*row, column.index)) || says_free(text_at(*row, column.index));
+    });
+}
+
+bool has_percent_sign(const Column& column, const TextRecord& row) {
+    return has_any_part(column.name + row.cells[column.index].text + row.cells[column.index].display, "%");
+}
+
+bool is_usual_discount(double value) {
+    return value == 100 || (value >= 15 && value <= 65 && std::fmod(value, 0.5) == 0);
 }
 
 /// Whether the values look like the book trade's usual discounts in percent. Other values may be amounts,
 /// fractions, or a cash discount off a net price.
 bool has_trade_discounts(const Column& column, const Sample& rows) {
-    int balance = 0;
+    int balance = 0, others = 0;
+    bool may_be_amounts = false;
     for (const TextRecord* row : rows) {
         const double value = std::abs(number_at(*row, column.index).value_or(0));
         if (value == 0) continue;
-        const Cell& cell = row->cells[column.index];
-        const bool is_usual = value == 100 || (value >= 15 && value <= 65 && std::fmod(value, 0.5) == 0);
-        if (!is_usual && !has_any_part(column.name + cell.text + cell.display, "%")) return false;
-        balance += value >= 10 ? 1 : -1;
+        if (is_usual_discount(value) || has_percent_sign(column, *row)) {
+            balance += value >= 10 ? 1 : -1;
+        } else { // its row becomes a question
+            ++others;
+            may_be_amounts |= value != std::floor(value) || has_cents(text_at(*row, column.index));
+        }
     }
-    return balance > 0 && !column.hints.has("money") && !rows[0]->is_object;
+    return balance > (may_be_amounts ? others : 0) && !column.hints.has("money") && !rows[0]->is_object;
 }
 
 bool has_amount(const Columns& columns, std::string_view fields) {
@@ -81,6 +102,10 @@ Field amount_field(Column column, const Columns& columns, const CatalogFileOptio
     column.look_up_purchase(true);
     if (column.field == "purchase_discount") return "discount";
     if (column.kind == "percent") return mentions(column.name, word_list("taxes")) ? "tax" : "discount";
+    if (column.kind.empty() && // "Extra discount"
+        std::ranges::any_of(split(word_list("discounts"), " "),
+                            [&](std::string_view word) { return column.key.ends_with(word); }))
+        return "discount";
     if (column.kind == "ordered") return "ordered";
     if (is_list) return "list";
     if (has_packs(columns) || column.field.ends_with("_total")) return "";
@@ -181,6 +206,49 @@ public:
         return is_discounted(total, "list net plain", copies) || is_plain_sum(total, "net plain", copies);
     }
 
+    bool names_free_copies() const {
+        const auto is_free = [&](const Column& column) {
+            return (is_purchase_field(column.field) || is_among(column.field, "list net plain discount")) &&
+                   says_free(text_at(row_, column.index));
+        };
+        return std::ranges::any_of(columns_.taken, is_free) || std::ranges::any_of(columns_.amounts, is_free);
+    }
+
+    /// Whether a further discount is neither a margin nor the amount of the discount that is taken.
+    bool has_second_discount(double copies) const {
+        const Column* first = columns_.find("purchase_discount");
+        const double share = std::abs(at(first).value_or(0)) / 100;
+        return first != nullptr && std::ranges::any_of(of("discount"), [&](const Amount& other) {
+                   return other.column->index != first->index &&
+                          !mentions(other.column->name, "margin marge") &&
+                          std::ranges::none_of(of("list plain"), [&](const Amount& price) {
+                              return agree(other.value, share * price.value, 1) ||
+                                     agree(other.value, share * price.value * copies, copies);
+                          });
+               });
+    }
+
+    /// For a line without a readable total: whether an amount is mistyped, or only a word or an odd discount
+    /// says what the line costs. `is_percent`: the discounts are known to be percentages.
+    bool is_unreadable(bool is_percent) const {
+        bool has_terms = false, has_other = false;
+        for (const Column& column : columns_.taken) {
+            const std::string_view text = text_at(row_, column.index);
+            const bool is_discount = column.field == "purchase_discount";
+            if (!is_purchase_field(column.field) || text.empty() || (is_discount && !has_figure(text)))
+                continue;
+            const auto value = at(&column);
+            if (!value && !is_discount && has_figure(text)) return true;
+            const double off = std::abs(value.value_or(0));
+            const bool has_sign = text.contains('%') || row_.cells[column.index].display.contains('%');
+            const bool is_rate = off > (has_sign ? 0 : 1) && off <= 100 &&
+                                 (is_percent || column.key == "purchasediscount" || is_usual_discount(off) ||
+                                  has_percent_sign(column, row_));
+            ((is_discount ? is_rate : value.has_value()) ? has_terms : has_other) = true;
+        }
+        return has_other && !has_terms;
+    }
+
     Cell cell_of(const Column& column) const {
         Cell cell = row_.cells[column.index];
         if (cell.currency.empty()) cell.currency = column.sense.currency;
@@ -227,7 +295,8 @@ bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     if (lists.empty() && !has_two_prices && !plain.empty() && book.has("purchase_discount") &&
         (nets.empty() || line.is_plain_sum(nets[0].value, gross, 1)))
         book.put("price", line.cell_of(*plain[0].column)); // the shop takes the discount off it
-    if (nets.empty()) return true;
+    const bool has_one_discount = !line.has_second_discount(copies);
+    if (nets.empty()) return has_one_discount;
     for (const auto& [column, value] : nets)
         for (const double count : {1.0, copies})
             if (line.is_discounted(value, gross, count)) {
@@ -237,10 +306,10 @@ bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     const auto& [column, value] = nets.front();
     if (book.has("purchase_discount") && !has_two_prices && line.is_plain_sum(value, gross, 1)) {
         keep_only(book, "purchase_discount", Cell(book.cells.at("purchase_discount")));
-        return true;
+        return has_one_discount;
     }
     keep_only(book, "purchase_price", line.cell_of(*column));
-    return value == 0 || (line.of(gross).empty() && mentions(column->name, "net nett"));
+    return value == 0 || (has_one_discount && line.of(gross).empty() && mentions(column->name, "net nett"));
 }
 
 /// False if no reading of the line gives its total.
@@ -340,8 +409,17 @@ void Columns::settle_purchase(const TextRecord& row, const CatalogFileOptions& o
     const auto total = book.has("purchase_total") ? line.at(find("purchase_total")) : std::nullopt;
     if (!total && (book.has("purchase_price") || book.has("net_price") || book.has("purchase_discount")))
         book.cells.erase("purchase_total"); // a word such as "TBC"
-    if (copies <= 0 || total.value_or(0) < 0) return;
-    if (std::ranges::any_of(options.columns, [](const auto& one) { return is_purchase_field(one.first); })) {
+    const auto is_credit = [](const Remark& one) { return one.role == "total" && one.text.starts_with('('); };
+    if (copies <= 0 || total.value_or(0) < 0 || std::ranges::any_of(book.remarks, is_credit)) return;
+    const bool is_chosen =
+        std::ranges::any_of(options.columns, [](const auto& one) { return is_purchase_field(one.first); });
+    bool is_settled = true;
+    if (line.names_free_copies()) {
+        is_settled = total.value_or(0) == 0 && std::ranges::all_of(line.of("net plain"), [](const auto& one) {
+                         return one.value == 0;
+                     });
+        keep_only(book, "purchase_total", total ? Cell(book.cells.at("purchase_total")) : Cell{"0"});
+    } else if (is_chosen) {
         const auto price = line.at(find("purchase_price")), off = line.at(find("purchase_discount"));
         if (price && off && !total)
             keep_only(book, "purchase_total",
@@ -349,9 +427,11 @@ void Columns::settle_purchase(const TextRecord& row, const CatalogFileOptions& o
                                line.cell_of(*find("purchase_price"))));
         else if (const auto plain = line.of("plain"); off && !total && !plain.empty())
             book.put("price", line.cell_of(*plain[0].column));
-    } else if (!(total ? settle_total(line, *total, copies, book) : settle_prices(line, copies, book))) {
-        book.remarks.push_back({"amount", "", line.text()});
+    } else {
+        is_settled = total ? settle_total(line, *total, copies, book) : settle_prices(line, copies, book);
     }
+    if (!is_settled || (!total && !line.names_free_copies() && line.is_unreadable(is_chosen)))
+        book.remarks.push_back({"amount", "", line.text()});
 }
 
 } // namespace bookstore::shop::files

@@ -1,6 +1,8 @@
 // Reads the tables of CSV and workbooks: their sheets, headings and totals, and a book for each other row.
 #include <algorithm>
 #include <array>
+#include <cmath>
+#include <ranges>
 #include <valarray>
 
 #include "shop/files/rows/plain_text.hpp"
@@ -23,6 +25,14 @@ std::multiset<std::string> keys_of(const std::vector<Cell>& names) {
     std::multiset<std::string> keys;
     std::ranges::transform(texts_in(names), std::inserter(keys, keys.end()), key_of);
     return keys;
+}
+
+/// Whether a word of the row is an amount other than 0.00.
+bool has_money(const TextRecord& row) {
+    const std::string text = whole_text(row);
+    return std::ranges::any_of(split(text, " ()"), [](std::string_view word) {
+        return has_cents(word) && !word.ends_with('%') && has_any_part(word, "1 2 3 4 5 6 7 8 9");
+    });
 }
 
 class TableReader : Table {
@@ -231,9 +241,13 @@ private:
     std::optional<RawBook> book_of(TextRecord& row) {
         RawBook other;
         other.line = row.line;
-        if (row.problem.empty() && skips(row, other))
+        if (row.problem.empty() && skips(row, other)) {
+            if (!fits_line_totals(row) && other.remarks.empty())
+                other.remarks.push_back({"text", "", excerpt(whole_text(row))});
             return other.remarks.empty() ? std::nullopt : std::optional(other);
+        }
         const bool if_known = has_isbns_ && row.problem.empty() && !has_code(row);
+        add_line_total(row);
         const std::string problem =
             row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
         if (!problem.empty())
@@ -369,6 +383,57 @@ private:
         return is_right;
     }
 
+    std::optional<double> line_total(const TextRecord& row) const {
+        const Column* total = columns_.is_delivery ? columns_.find("purchase_total") : nullptr;
+        return total == nullptr ? std::nullopt : number_at(row, total->index);
+    }
+
+    void add_line_total(const TextRecord& row) {
+        const Column* column = columns_.find("purchase_total");
+        if (column == nullptr) return;
+        const auto total = line_total(row);
+        has_other_costs_ |= !total && std::ranges::any_of(text_at(row, column->index), is_digit);
+        line_totals_ += total.value_or(0);
+        rounding_ += 0.005;
+    }
+
+    /// For a row that is no book. False if it gives a discount on a whole delivery, or a total that neither
+    /// the lines nor another row, such as freight or tax, bear out.
+    bool fits_line_totals(const TextRecord& row) {
+        if (!columns_.is_delivery || std::ranges::none_of(columns_.taken, is_purchase_field, &Column::field))
+            return true;
+        const std::string text = whole_text(row);
+        const auto total = line_total(row);
+        const auto is_near = [&](double one, double other) { return std::abs(one - other) <= rounding_; };
+        const bool is_right =
+            total && std::ranges::any_of(line_totals_, [&](double sum) { return is_near(*total, sum); });
+        const bool is_total = looks_like_totals(row), has_amount = total.value_or(0) != 0 || has_money(row);
+        const double all = line_totals_[0];
+        line_totals_[is_total ? 1 : 2] = 0;
+        if (is_right || !has_amount || has_only_formulas(row) || repeats_top(row)) return true;
+        const auto is_label = [](std::string_view word) {
+            return std::ranges::none_of(word, is_ascii_letter) || std::ranges::any_of(word, is_digit) ||
+                   is_currency_mark(word) || mentions(word, word_list("totals")) ||
+                   mentions(word, word_list("total-of-money"));
+        };
+        if (!is_total || !std::ranges::all_of(split(text, " "), is_label)) {
+            has_other_costs_ = true;
+            return !mentions(text, word_list("discounts"));
+        }
+        if (!total || all == 0 || has_other_costs_ || (!has_money(row) && is_sum(std::llround(*total))) ||
+            (*total > all && std::ranges::contains(columns_.amounts, "tax", &Column::field)))
+            return true;
+        constexpr std::size_t footer_rows_max = 5; // "of which VAT" follows its total
+        while (ahead_.size() < footer_rows_max && read_ahead()) {
+        }
+        for (const TextRecord& below : ahead_ | std::views::take(footer_rows_max))
+            for (std::size_t i = 0; i < below.cells.size() && !has_code(below); ++i)
+                if (is_near(number_at(below, i).value_or(0), *total - all)) return true;
+        notes_.count("wrong-total", row.line,
+                     "the total is not the sum of the lines' totals; a row may be missing or wrong", text);
+        return false;
+    }
+
     /// A merged cell holds for each of its rows, but its copies exist only once.
     void fill_merged_cells(TextRecord& row) const {
         for (const auto& [index, cell] : row.merged) {
@@ -396,6 +461,9 @@ private:
     std::set<std::size_t> books_;                     ///< the book_key() of a workbook's codes and titles
     std::uint64_t last_book_ = 0;                     ///< its line
     std::int64_t last_copies_ = 0;                    ///< of that book
+    std::valarray<double> line_totals_{0, 0, 0};      ///< since the top, the last total and the last heading
+    double rounding_ = 0.001;                         ///< by which their sum may be off
+    bool has_other_costs_ = false;                    ///< an amount so far is not in line_totals_
     EmptyRows empty_rows_;
     bool are_parcels_ = false, is_foreign_ = false;
     bool names_arrival_ = false; ///< a heading or a column says that the table lists copies that have come

@@ -28,6 +28,21 @@ std::string without_hidden_decimals(const Cell& cell, int decimals) {
                                                      : std::string(unwrapped(cell.text));
 }
 
+/// The cost of `copies` if `rounded` has lost decimals of the price in `cell`.
+std::optional<std::int64_t> unrounded_total(const Cell& cell, std::int64_t rounded, std::int64_t copies,
+                                            int decimals) {
+    const std::string digits = split_quantity(without_hidden_decimals(cell, decimals)).number;
+    if (split(digits, ".,").size() != 2) return std::nullopt;
+    constexpr int exact_decimals = 6;
+    const auto exact =
+        base::parse_amount(rounded_to(replaced(digits, ",", "."), exact_decimals), exact_decimals);
+    const double price = static_cast<double>(exact.value_or(0)) / std::pow(10, exact_decimals - decimals),
+                 lost = std::abs(price - static_cast<double>(rounded)),
+                 total = price * static_cast<double>(copies);
+    if (lost == 0 || lost > 0.5 || total <= 0 || total > static_cast<double>(amount_max)) return std::nullopt;
+    return std::llround(total);
+}
+
 /// Whether a whole number is written like a price. Only 1500.0 is not: pandas writes integers that way.
 bool looks_like_price(std::string_view whole_number) {
     const std::size_t point = whole_number.find_first_of(".,");
@@ -275,11 +290,14 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
     if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
         sign = !digits.contains(',') ? ',' : '.';
+    // A delivery has asked about a price such as 8.125 before it comes here.
+    const bool is_confirmed_fraction =
+        options_.purpose == Purpose::delivery && is_among(field, "purchase_price net_price");
     auto value = parse_grouped(digits, options_.decimals, sign);
     if (const auto parts = split(digits, ".,");
         !value && parts.size() == 2 && !parts[0].empty() && !parts[1].empty() &&
         digits.find_first_not_of("0123456789.,") == std::string::npos &&
-        (sign != 0 || decimal_sign_of(digits) != 0)) {
+        (sign != 0 || decimal_sign_of(digits) != 0 || is_confirmed_fraction)) {
         if (!options_.rounds_prices && field == "price")
             return refuse(": allowed is " + allowed_price(options_.decimals) + "; --round-prices rounds it",
                           "decimals");
@@ -317,7 +335,12 @@ std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, Bo
     const auto paid = is_like_cost ? whole_number_of(raw, field, row) : price_of(raw, field, row);
     // Treat 0 as unknown in another system's catalogue, which has 0 where nobody has entered a cost.
     if (!paid || (paid == 0 && !is_delivery && !raw.is_own && !is_like_cost)) return std::nullopt;
-    if (field != "purchase_total") return paid;
+    if (field != "purchase_total") {
+        if (is_delivery && !is_like_cost)
+            row.purchase_total =
+                unrounded_total(raw.cells.at(field), *paid, row.book.stock, options_.decimals);
+        return paid;
+    }
     const std::int64_t copies = raw.has("line_copies")
                                     ? parse_count(raw.text("line_copies"), decimal_sign()).value_or(0)
                                     : row.book.stock;

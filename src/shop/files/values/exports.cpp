@@ -257,6 +257,11 @@ bool RowMapper::follow_effects(RawBook& book) {
 bool RowMapper::complete_shopify(const TextRecord& row, RawBook& book) {
     const std::string variant = join(texts_of(row, "option"), " / ");
     if (variant != "Default Title") book.put("variant", {variant});
+    // "Emma (signed)" and "Emma - Used" have the ISBN of the plain book, which must not sell them.
+    const std::string title = replaced(book.text("title"), " - ", "(");
+    if (const auto parts = split(title, "([");
+        parts.size() > 1 && is_among(key_of(parts.back()), word_list("special-copy")))
+        book.put("variant", {std::string(split(parts.back(), ")]").front())});
     if (book.has("title")) {
         latest_product_ = book;
     } else if (variant.empty() && !book.has("price") && !book.has("stock") && book.problems.empty()) {
@@ -303,6 +308,11 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     if (const auto product = products_.find(std::string(book.text("parent"))); product != products_.end()) {
         if (book.has("variant")) book.cells.erase("title"); // it repeats the options
         inherit(book, *product->second);
+        if (!book.has("stock") && parse_count(product->second->text("stock"), 0) > 0)
+            notes_.count("stock-unknown", book.line,
+                         "the variations share the stock of their product, which is not taken; count the "
+                         "copies of each, and enter them in its row",
+                         book.text("title"));
     }
     return true;
 }
@@ -311,6 +321,7 @@ void RowMapper::keep_product(const RawBook& product, const std::vector<std::stri
     constexpr std::size_t overhead_bytes = 100; // of each text
     const auto kept = std::make_shared<RawBook>();
     inherit(*kept, product);
+    kept->put("stock", {std::string(product.text("stock"))});
     for (const auto& entry : kept->cells)
         products_bytes_ += overhead_bytes + entry.second.text.size();
     for (const auto* texts : {&std::as_const(kept->authors), &keys})
