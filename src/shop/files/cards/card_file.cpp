@@ -49,7 +49,8 @@ CardColumn card_column(std::size_t index, std::string_view name, const CatalogFi
         else if (word != "in" && word != "en")
             key += key_of(replaced(word, "°", ""));
     for (const auto kind :
-         split("code number last balance amount spent status active disabled expires currency other", " "))
+         split("code number last balance amount rival spent status active disabled expires currency other",
+               " "))
         if (column.kind.empty() && is_among(key, card_words(kind))) column.kind = kind;
     for (const auto kind : split("face spent rival expires status disabled active", " "))
         if (column.kind.empty() && mentions(column.name, card_words("word " + std::string(kind))))
