@@ -42,6 +42,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'sellAtCounter': {**LINES, 'payments': [{'method': 'cash'}], 'tendered': 5000}, 'editSupply': {'minimum': 1}, 'orderFromSupplier': LINES,
           'returnToSupplier': LINES, 'writeCsvFile': {'rows': [{'cells': [{'text': 'Tides'}]}]},
           'moveCash': {'amount': 1, 'reason': 'Change'}, 'closeTill': {'counted': 1}, 'lookUpGiftCard': {'code': 'KEEPS-ITS-OWN-CODE'},
+          'importGiftCards': lambda: {'gift_cards': [{'code': uuid.uuid4().hex, 'balance': 900}]},
           'issueGiftCard': lambda: {'code': uuid.uuid4().hex, 'amount': 900}, 'replaceGiftCard': lambda: {'code': uuid.uuid4().hex},
           'moveGiftCardBalance': {'amount': -1, 'method': 'cash'}, 'payOrders': {'orders': [1]},
           'correctTaxClass': {'item': 1, 'tax_class': 'books'},
@@ -99,7 +100,8 @@ REFUSALS = [
     ('savePage', 413, dict(body=LARGE * 8)),
     ('savePage', 415, dict(body='a=1', headers=FORM)),
     *(('lookUpBook', status, dict(body={'isbn': isbn})) for status, isbn in ((404, '9786000000028'), (502, '9786000000035'), (413, LARGE))),
-    *((name, 415, dict(body='a=1', headers=FORM)) for name in ('lookUpBook', 'lookUpSku', 'releaseGiftCards')),
+    *((name, 415, dict(body='a=1', headers=FORM)) for name in ('lookUpBook', 'lookUpSku', 'releaseGiftCards', 'importGiftCards')),
+    ('importGiftCards', 413, dict(body=LARGE * 8)), ('importGiftCards', 422, {'Idempotency-Key': 'the-first'}),
     ('lookUpSku', 413, dict(body=LARGE)),
     ('releaseGiftCards', 422, {'Idempotency-Key': 'the-first'}),
     ('getImage', 304, {'If-None-Match': '*'}),
@@ -164,7 +166,7 @@ REFUSALS = [
     ('eraseCustomer', 409, dict(confirm=None)),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES if name != 'correctCustomer'),
-    *((name, 404, dict(id=99_999)) for name in ('readSupply', 'editSupply')),
+    *((name, 404, dict(id=99_999)) for name in ('readSupply', 'editSupply', 'listDeliveries')),
     *((name, 404, dict(body={**BODIES[name], 'lines': [{'item': 99_999}]})) for name in ('sellAtCounter', 'orderFromSupplier', 'returnToSupplier')),
     ('returnToSupplier', 409, dict(body={'lines': [{'item': 2}]})),
     *((name, 404, dict(number=1)) for name in ('readSupplierReturn', 'getSupplierReturnSlip')),
@@ -226,6 +228,7 @@ UNTRIED = {('handOverLeadership', 202),     # whole_test.py
            ('buy', 409), ('buyByGet', 409),     # tests/unit/api/checkout/embargo_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
+           ('importGiftCards', 409), ('reportStockMovements', 422),     # the API's unit tests
            ('reportStock', 422), ('reportMargins', 422), ('getStatement', 422)}
 
 
@@ -375,12 +378,12 @@ class OpenApi(unittest.TestCase):
             self.try_images()
             saved = [self.ask('savePage', 'frontend', name=name).status for name in ('about', *range(32))]
             self.assertEqual([200] * 32 + [409], saved)
-            for first in (self.shop['catalog', 0], self.shop['order', 0]):      # only a leader answers handOverLeadership
-                subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', first.name], check=True)
+            self.let_the_first_replicas_lead()
             for operation in OPERATIONS.values():
                 for role in operation.roles if operation.name not in ('signIn', 'previewSignIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
                         self.try_operation(operation, role)
+            self.let_the_first_replicas_lead()
             for name, status, arguments in REFUSALS:
                 for role in OPERATIONS[name].roles:
                     response = OPERATIONS[name].document['responses'].get(str(status))
@@ -393,6 +396,11 @@ class OpenApi(unittest.TestCase):
             self.try_without_a_majority()
         documented = {(o.name, int(status)) for o in OPERATIONS.values() for status in o.document['responses']}
         self.assertEqual(UNTRIED, documented - self.seen)
+
+    def let_the_first_replicas_lead(self) -> None:
+        """Only a leader answers handOverLeadership."""
+        for first in (self.shop['catalog', 0], self.shop['order', 0]):
+            subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', first.name], check=True)
 
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()

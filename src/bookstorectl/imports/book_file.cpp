@@ -67,6 +67,7 @@ shop::CatalogFileOptions file_options(const Options& options) {
 void require_answered_lines(const Options& options, const shop::CatalogFile& rows) {
     auto answers = parse_pairs(options, "rows");
     answers.erase("all");
+    if (skips_unknown(options)) answers.erase("unknown");
     for (const shop::RowRemark& remark : rows.remarks())
         answers.erase(std::to_string(remark.line));
     for (const auto& answer : answers) {

@@ -87,10 +87,9 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     for (const std::string& warning : report.warnings())
         context.warn(warning);
     if (report.stops())
-        throw CommandFailed(
-            "nothing was changed, because of these rows:\n" + report.problems_text() +
-            "--rows=unknown=skip leaves out all unknown books, and --rows=LINE=skip leaves a row out" +
-            (importer.corrects() ? ", as if its copies had not come" : ""));
+        throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
+                            "--rows=LINE=skip leaves a row out" +
+                            (importer.corrects() ? ", as if its copies had not come" : ""));
     if (report.doubted_prices > 0 && !dry && !confirms(options, "purchase-price"))
         throw CommandFailed("nothing was changed: the purchase price is above the selling price in " +
                             quantity_of(report.doubted_prices, "row", "rows") +

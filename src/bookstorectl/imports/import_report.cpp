@@ -286,7 +286,8 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
     if (result.reason == "needs_price") text += "; --defaults=price=AMOUNT gives it one";
     if (result.reason == "tax_class")
         text += "; correct it, add the class to the taxes, or ignore the column with --columns=tax_class=";
-    if (result.reason == "unknown") text += "; --add-new adds it";
+    if (result.reason == "unknown")
+        text += "; --add-new adds it, and --rows=unknown=skip leaves out all such rows";
     if (result.reason == "held") text += "; --take-from-orders lets the newest orders wait again";
     if (result.reason == "outdated")
         text += purpose == shop::Purpose::count ? "; count it again"
@@ -346,7 +347,7 @@ void ImportReport::count_correction(const shop::BookRow& row, const shop::Import
     const std::string copies_now = std::to_string(row.book.stock);
     *corrections += printable(show_value(is_new ? book : result.former.values, "title", decimals)) + ": " +
                     copies_now +
-                    (row.book.stock == before ? " came at another purchase price"
+                    (row.book.stock == before ? " came, at this note's purchase price"
                                               : " came, not " + std::to_string(before)) +
                     "\n";
 }

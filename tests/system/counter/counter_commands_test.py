@@ -217,7 +217,7 @@ class CounterCommands(unittest.TestCase):
         self.follow(
             ('stock', r'total +11 +0\.00\s+Without a purchase price, and so in no amount: 11 copies\n$'),
             ('set 1 purchase_price=9.00 supplier=Quay minimum=20', 'purchase price 9.00\n'),
-            ('restock 1 1 --purchase-price=19.00 --reason=R-17', 'stock +10\n'),
+            ('restock 1 1 --purchase-price=19.00 --confirm=purchase-price --reason=R-17', 'stock +10\n'),
             ('restock 2 2 --purchase-discount=46.5', 'stock +4\n'),
             ('counter 1x2 --pay=cash', '^Order 1 '),
             ('stock --supplier=Quay', r'Tides +Quay +8 +80\.00 +20[-0-9]+ +20[-0-9]+\n'),

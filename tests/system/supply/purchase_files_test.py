@@ -40,9 +40,9 @@ class PurchaseFiles(ShelfTest):
         self.assertIn("'Net' may say what the shop pays", self.send('restock', note))
         self.assertEqual((4, None), (self.book(item)['stock'], self.paid(item)))
         options = f'--replaces={self.last_import()}', '--columns=purchase_price=Net'
-        self.assertIn('4 came at another purchase price', self.send('restock', note, *options))
-        self.assertIn('0 books corrected', self.send('restock', note, *options))
-        self.assertEqual((4, 2400), (self.book(item)['stock'], self.value('hills')))
+        for _ in range(2):
+            self.assertIn("4 came, at this note's purchase price", self.send('restock', note, *options))
+            self.assertEqual((4, 2400), (self.book(item)['stock'], self.value('hills')))
 
     def test_a_price_above_the_selling_price_stops_all_batches(self) -> None:
         first, second = (self.add_book(title=title, topic='moors', cost=2000) for title in ('Peat', 'Heather'))
