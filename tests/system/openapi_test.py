@@ -228,7 +228,7 @@ UNTRIED = {('handOverLeadership', 202),     # whole_test.py
            ('buy', 409), ('buyByGet', 409),     # tests/unit/api/checkout/embargo_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
-           ('importGiftCards', 409), ('reportStockMovements', 422),     # the API's unit tests
+           ('importGiftCards', 409), ('reportStockMovements', 422),     # 100,000 cards; value_test.cpp
            ('reportStock', 422), ('reportMargins', 422), ('getStatement', 422)}
 
 
