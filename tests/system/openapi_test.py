@@ -378,7 +378,6 @@ class OpenApi(unittest.TestCase):
             self.try_images()
             saved = [self.ask('savePage', 'frontend', name=name).status for name in ('about', *range(32))]
             self.assertEqual([200] * 32 + [409], saved)
-            self.let_the_first_replicas_lead()
             for operation in OPERATIONS.values():
                 for role in operation.roles if operation.name not in ('signIn', 'previewSignIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
@@ -404,7 +403,10 @@ class OpenApi(unittest.TestCase):
 
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
-        self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
+        if operation.name == 'handOverLeadership':
+            self.let_the_first_replicas_lead()
+        answer = self.ask(operation.name, role)
+        self.assertTrue(answer.status < 300 or answer.status in refused, answer.text)
         is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         parameters = [p for p in operation.parameters if is_at(role, p)]

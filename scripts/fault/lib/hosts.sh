@@ -86,6 +86,7 @@ save_shop() {
 
 # process_of NAME: its pid, and runs or paused. Nothing if it is down.
 process_of() {
+    # shellcheck disable=SC2062 # it takes the files for the pattern
     case $hosts in
     local) cat "/proc/$(pid_of "$1" | grep . || echo none)/stat" 2>/dev/null || true ;;
     ssh) on "$1" "cat /proc/\$(systemctl show --value -p MainPID bookstored@$1)/stat 2>/dev/null || true" ;;

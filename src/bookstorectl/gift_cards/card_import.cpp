@@ -165,6 +165,7 @@ awaitable<int> import_cards(Context& context, std::string file) {
         context.out << "the codes are in '" << read.code_column << "', and the balances in '"
                     << read.balance_column << "'\n";
     std::vector<CardOutcome> cards;
+    cards.reserve(read.rows.size());
     for (shop::CardRow& row : read.rows)
         cards.push_back({std::move(row)});
     // Cards that are left out go with a balance of 0, because an earlier import may have added them.

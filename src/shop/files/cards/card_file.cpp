@@ -131,12 +131,12 @@ public:
     void read_table(const Rows& rows, char separator, const std::string& sheet = "") {
         separator_ = separator;
         std::vector<TextRecord> top;
-        for (header_.reset(); !header_ && top.size() < header_rows_max;) {
+        for (header_.clear(); header_.empty() && top.size() < header_rows_max;) {
             auto row = rows();
             if (!row) break;
             if (!takes_header(*row)) top.push_back(std::move(*row));
         }
-        if (!header_) {
+        if (header_.empty()) {
             if (!top.empty()) add_other(CardRow{.line = top.front().line, .left_out = "text"});
             return;
         }
@@ -157,7 +157,7 @@ public:
     void read_object(const std::vector<Cell>& names, const TextRecord& row) {
         line_ = row.line;
         if (!row.problem.empty()) refuse(row.problem);
-        if (!header_ || !std::ranges::equal(names, members_, {}, &Cell::text, &Cell::text))
+        if (header_.empty() || !std::ranges::equal(names, members_, {}, &Cell::text, &Cell::text))
             use_header(CardHeader(members_ = names, options_));
         take_row(row);
         // Programs often count in cents, as this shop's API does.
@@ -244,7 +244,7 @@ private:
             refuse(shown(balance_.name) + " counts cents; the file needs amounts such as 25.00");
         file_.code_column = code_.name;
         file_.balance_column = balance_.name;
-        header_ = std::move(header);
+        header_ = std::move(header.all);
     }
 
     void check_heading(const std::string& text) const {
@@ -301,7 +301,7 @@ private:
 
     /// Asks if another column may be the balance, and differs.
     void compare_balances(const TextRecord& row, std::int64_t balance) const {
-        for (const CardColumn& column : header_->all) {
+        for (const CardColumn& column : header_) {
             const bool is_rival = is_among(column.kind, "balance rival"),
                        may_be_rest = is_amount_ && (column.kind.empty() || column.kind == "spent");
             if (column.index == balance_.index || is_chosen("balance") || !(is_rival || may_be_rest))
@@ -316,7 +316,7 @@ private:
     }
 
     void check_cells(const TextRecord& row) const {
-        const std::size_t width = header_->all.size();
+        const std::size_t width = header_.size();
         const auto has_rows = [&](const Cell& cell) {
             const auto parts = split(cell.text, std::string{separator_, '\n', '\r'});
             return parts.size() > width && std::ranges::any_of(parts, is_money);
@@ -372,7 +372,7 @@ private:
                    "too-large");
 
         check_cells(row);
-        for (const CardColumn& column : header_->all)
+        for (const CardColumn& column : header_)
             if (card.left_out.empty()) card.left_out = objection(column, row);
         if (balance && card.left_out.empty()) {
             const Cell& cell = row.cells[balance_.index];
@@ -400,7 +400,7 @@ private:
         const std::string plain = key_of(card.code);
         card.last4 = CardCode::of(card.code).last4;
         card.code = std::string(trimmed(card.code));
-        for (const CardColumn& column : header_->all)
+        for (const CardColumn& column : header_)
             if (column.kind == "last" && (code_.kind == "number" || is_chosen("code")) &&
                 text_at(row, column.index).size() == 4 &&
                 !plain.ends_with(key_of(text_at(row, column.index))))
@@ -417,7 +417,7 @@ private:
 
     const CatalogFileOptions& options_;
     CardFile file_;
-    std::optional<CardHeader> header_;
+    std::vector<CardColumn> header_; ///< empty until it is found
     CardColumn code_, balance_;
     bool is_amount_ = false;    ///< balance_ is named like a face value
     std::vector<Cell> members_; ///< the names of the last JSON object
