@@ -250,7 +250,7 @@ public:
     bool holds_cards() const;
     /// At most `limit` gift cards above `after`, by number; all, or those whose code ends in `last4`.
     std::vector<CardStatus> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;
-    std::int64_t outstanding() const; ///< the sum of all gift cards' balances; reads every card
+    std::int64_t outstanding() const; ///< the sum of all gift cards' balances
     NoteTime time_note() const;       ///< the last one that was applied, or the default value
 
     const Settings* settings() const; ///< null until the first save

@@ -225,8 +225,10 @@ struct Catalog {
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
     std::set<std::pair<std::string, CardNumber>> cards_by_hash;
+    std::int64_t card_balances = 0; ///< their sum
     record::Table<StoredCard> gift_cards{
         tables, {gift_cards_table, "gift_cards", 14}, [this](const StoredCard& card) {
+            card_balances += card.balance;
             for (std::string& hash : card.hashes())
                 cards_by_hash.emplace(std::move(hash), card.card);
         }};

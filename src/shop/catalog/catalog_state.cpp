@@ -256,10 +256,7 @@ std::vector<CardStatus> CatalogState::gift_cards(CardNumber after, std::string_v
 }
 
 std::int64_t CatalogState::outstanding() const {
-    std::int64_t sum = 0;
-    for (const GiftCard& card : impl_->gift_cards.rows())
-        sum += card.balance;
-    return sum;
+    return impl_->card_balances;
 }
 
 const Settings* CatalogState::settings() const {
@@ -386,6 +383,10 @@ void CatalogState::check_tables() const {
     impl_->inventory.check_invariants();
     impl_->sales.check_invariants();
     impl_->outcomes.check_invariants();
+    std::int64_t balances = 0;
+    for (const GiftCard& card : impl_->gift_cards.rows())
+        balances += card.balance;
+    INVARIANT(balances == outstanding());
     INVARIANT(digest() == recompute_digest());
 }
 

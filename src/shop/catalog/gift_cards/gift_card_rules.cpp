@@ -7,7 +7,9 @@ namespace {
 
 void erase_card(Catalog& catalog, CardNumber card) {
     if (catalog.gift_cards.find(card) == nullptr) return;
-    for (const std::string& hash : catalog.gift_cards.erase(card).hashes())
+    const StoredCard erased = catalog.gift_cards.erase(card);
+    catalog.card_balances -= erased.balance;
+    for (const std::string& hash : erased.hashes())
         catalog.cards_by_hash.erase({hash, card});
 }
 
@@ -22,6 +24,7 @@ void put_card(Catalog& catalog, const GiftCard& card, bool keeps_code) {
 
     erase_card(catalog, card.card);
     catalog.gift_cards.put(row);
+    catalog.card_balances += row.balance;
     for (std::string& hash : row.hashes())
         catalog.cards_by_hash.emplace(std::move(hash), row.card);
 }
@@ -40,9 +43,11 @@ bool is_unfit(const Catalog& catalog, const CardCode& code) {
 
 /// Ignores an unknown card: after a recovery, an entry may name a card that this catalog lacks.
 void set_balance(Catalog& catalog, CardNumber card, std::int64_t balance) {
-    if (catalog.gift_cards.find(card) != nullptr)
-        catalog.gift_cards.change(card,
-                                  [&](GiftCard& row) { row.balance = std::max<std::int64_t>(balance, 0); });
+    if (catalog.gift_cards.find(card) == nullptr) return;
+    catalog.gift_cards.change(card, [&](GiftCard& row) {
+        catalog.card_balances -= std::exchange(row.balance, std::max<std::int64_t>(balance, 0));
+        catalog.card_balances += row.balance;
+    });
 }
 
 /// Completes `entry` for a card that exists.
