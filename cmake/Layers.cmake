@@ -35,10 +35,6 @@ function(bookstore_part part)
       add_library(${library} STATIC)
     endif()
     set(library_of_${layer} ${library} PARENT_SCOPE)
-    # The commands wait for the shop or the disk; their readers, checkers and HTTP client are in the other parts.
-    if(part STREQUAL commands AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-      target_compile_options(${library} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
-    endif()
   endforeach()
 endfunction()
 
