@@ -16,10 +16,10 @@ namespace {
 
 constexpr std::size_t ledger_rows_at_once = 500;
 constexpr std::uint64_t ledger_jobs_max = 64;
-/// The most entries that ledger.db applies in the background in each quiet_check_interval. When a request is
-/// waiting, this many take a tenth of a second.
-constexpr std::uint64_t quiet_entries_max = 2'500;
-constexpr base::Duration quiet_check_interval = base::seconds(5);
+constexpr base::Duration quiet_check_interval = base::seconds(5), busy_check_interval = base::seconds(1);
+/// The pause after ledger_rows_at_once entries, while the shop sells and no request waits. The ledger then
+/// takes about 1,500 entries a second, and a twentieth of a processor.
+constexpr base::Duration ledger_busy_pause = base::milliseconds(300);
 constexpr base::Duration ledger_failure_pause = std::chrono::minutes(10);
 
 /// OrderState documents the columns of `journal`. The worker parses the rest of a row.
@@ -38,11 +38,10 @@ LedgerCache::LedgerCache(const ServiceContext& context, OrderReader& orders, Gro
 
 void LedgerCache::start() {
     if (context_.node.config.role != cluster::Role::order) return; // frontends ask no tie-breaker
-    looked_at_ = context_.replica.state().cursor().number;
-    timer_ = context_.node.scheduler.after(quiet_check_interval, [this] {
-        const shop::OrderState& state = context_.replica.state();
-        if (state.first_checkout() != shop::EntryNumber{} && stored_ != applied() &&
-            number(state.cursor().number) <= number(looked_at_) + quiet_entries_max &&
+    const shop::EntryNumber last = context_.replica.state().cursor().number;
+    const bool is_busy = number(last) >= number(std::exchange(looked_at_, last)) + ledger_rows_at_once;
+    timer_ = context_.node.scheduler.after(is_busy ? busy_check_interval : quiet_check_interval, [this] {
+        if (context_.replica.state().first_checkout() != shop::EntryNumber{} && stored_ != applied() &&
             context_.node.scheduler.now() >= paused_until_ && context_.replica.status().shortage.empty())
             start_round();
         start();
@@ -183,10 +182,9 @@ Call<void> LedgerCache::catch_up() {
         throw std::runtime_error("it has entries or orders that the state lacks");
     };
     auto step = co_await run(open);
+    shop::Cursor seen = target.cursor;
     while (step && stored_ != target) {
-        const bool is_busy =
-            number(context_.replica.state().cursor().number) > number(looked_at_) + quiet_entries_max;
-        if (is_busy && !is_awaited_) co_return Errc::overloaded;
+        const shop::EntryNumber began_at = stored_.cursor.number;
         bool fits = orders_without(stored_.orders, target.orders, 1).empty();
         if (fits && stored_.cursor == target.cursor) {
             auto rest = add({}, orders_without(target.orders, stored_.orders, ledger_rows_at_once));
@@ -198,6 +196,12 @@ Call<void> LedgerCache::catch_up() {
         // A replica that has just started may not have applied all that its store has.
         if (!fits && !is_awaited_) co_return Errc::not_ready;
         if (!fits) step = co_await run(reject);
+
+        const shop::Cursor now = context_.replica.state().cursor();
+        const bool sells = std::exchange(seen, now) != now;
+        const bool was_full = number(stored_.cursor.number) + 1 >= number(began_at) + ledger_rows_at_once;
+        base::Scheduler& clock = context_.node.scheduler;
+        if (sells && was_full && !is_awaited_) co_await net::sleep_until(clock, clock.now() + ledger_busy_pause);
     }
     co_return step;
 }

@@ -9,8 +9,8 @@
 
 namespace bookstore::roles::order {
 
-/// The store catches up before each answer, and while a shop with checkouts is quiet. So a rush of purchases
-/// does not pay for it. Thread: the loop. References outlive this, and this its executor's handlers.
+/// The store catches up before each answer. In a shop with checkouts it also follows in the background, at a
+/// limited rate while the shop sells. Thread: the loop. References outlive this, and this its executor's handlers.
 class LedgerCache {
 public:
     LedgerCache(const ServiceContext& context, OrderReader& orders, GroupDisk& disk);

@@ -339,4 +339,29 @@ TEST_CASE("the ledger follows a busy shop before a report asks for it", "[api][l
     CHECK(virtual_ms_of_report_after(base::seconds(5)) + 1 < behind);
 }
 
+TEST_CASE("the ledger follows during a rush", "[api][ledger][heavy]") {
+    Shop shop({.settings = counter::settings});
+    shop.staff.patch("/v1/books/1", R"({"stock": 100000})").expect(200);
+    const auto virtual_ms_of_report = [&] {
+        const base::WallTime began = shop.now();
+        shop.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31&by=method").expect(200);
+        return static_cast<std::int64_t>(shop.now()) - static_cast<std::int64_t>(began);
+    };
+    const auto sell_for = [&](int seconds) { // each sale has several entries
+        for (int round = 0; round < 5 * seconds; ++round) {
+            std::vector<Pending> sales(70);
+            for (Pending& sale : sales)
+                sale = shop.staff.new_key().begin(
+                    "POST", "/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})");
+            shop.run_for(base::milliseconds(200));
+            for (const Pending& sale : sales)
+                shop.wait(sale).expect(201);
+        }
+    };
+    sell_for(4); // before the first check
+    const std::int64_t four_seconds_behind = virtual_ms_of_report();
+    sell_for(12);
+    CHECK(virtual_ms_of_report() < four_seconds_behind);
+}
+
 } // namespace bookstore::api::ledger_test
