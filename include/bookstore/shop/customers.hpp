@@ -3,8 +3,6 @@
 /// \file
 /// The order group's tables for personal data (docs/design/personal-data.md).
 
-#include <unordered_map>
-
 #include <absl/container/btree_set.h>
 
 #include <bookstore/platform/record/table.hpp>
@@ -97,10 +95,6 @@ public:
     /// For each entry that the group stores.
     void follow(const Entry& entry);
 
-    /// For OrderState::restore(): each entry that is kept, after follow(), and then the rows of these tables.
-    void restore(const Entry& entry);
-    void restore(std::uint8_t table, const base::Row& row);
-
     /// No customer has ever checked out. Neither an erasure nor a restore makes it true again.
     bool empty() const { return counters_.last_row == 0; }
     /// Rises with every correction and erasure.
@@ -154,8 +148,6 @@ private:
     absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> by_key_; ///< the oldest id of a hash counts
     absl::btree_set<std::tuple<std::uint64_t, base::WallTime, std::uint64_t>> by_email_; ///< and by Key::at
     absl::btree_set<std::pair<base::WallTime, std::uint64_t>> by_need_; ///< Key::needed_until()
-
-    std::unordered_map<std::uint64_t, Use> restored_uses_; ///< by id; only restore() fills it
 };
 
 } // namespace bookstore::shop

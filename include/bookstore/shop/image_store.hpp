@@ -42,8 +42,6 @@ public:
 
     OrderOutcome apply(const StoreImage& command);
     OrderOutcome apply(const RemoveImages& command);
-    /// Takes a row of a backup.
-    void restore(std::uint8_t table, const base::Row& row);
 
     std::size_t size() const { return images_.size(); }
     std::uint64_t bytes() const { return bytes_; }

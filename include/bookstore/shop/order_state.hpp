@@ -112,10 +112,6 @@ public:
     /// The customers of the open orders, sorted.
     std::vector<std::uint64_t> open_customers() const;
 
-    /// Fills an empty state with the rows of a backup, each table by key, without what follows the catalog's
-    /// `last_order` and `last_entry`. Throws std::runtime_error when a row is invalid.
-    void restore(std::uint8_t table, const base::Row& row, OrderNumber last_order, EntryNumber last_entry);
-
     /// Rows of `journal`: of one order, unless that is 0.
     static base::Selection select_entries(EntryNumber after, std::size_t limit, OrderNumber order = {});
     /// Rows of `movements`.

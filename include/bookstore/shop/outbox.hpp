@@ -50,8 +50,6 @@ public:
     OrderOutcome apply(const NoteStripeAccount& command);
     /// Adds the mail, or replaces the one with its id.
     void put(const UnsentMail& mail);
-    /// Takes a row of a backup, unless its entry follows `last_entry`.
-    void restore(std::uint8_t table, const base::Row& row, EntryNumber last_entry);
 
     /// Changes with mails().
     std::uint64_t digest() const { return mails_.digest(); }

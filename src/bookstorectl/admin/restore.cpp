@@ -223,10 +223,13 @@ boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
 
     offline::Replacement replacement(base::to_iso8601(context.scheduler.wall_now()));
     std::string owner_link, text;
+    bool is_checked = false;
     for (const HostProcess& process : processes) {
         const fs::path staged = replacement.add(top / process.name);
-        if (process.target && input)
-            owner_link += restore_from(context, *input, staged, *process.target).owner_link;
+        if (auto target = process.target; target && input) {
+            target->is_checked = std::exchange(is_checked, true);
+            owner_link += restore_from(context, *input, staged, *target).owner_link;
+        }
         if (rehearsal) offline::mark_rehearsal(staged);
         text +=
             process.name + (process.target ? ": restored" : ": empty") + (has_units ? ", started\n" : "\n");
@@ -407,7 +410,7 @@ const Command restore_command{
         "with --first-start=0: they join it, and it serves when they are a majority. Replicas that were all\n"
         "restored sell nothing until you keep one. If the command is interrupted, DIR has everything or "
         "nothing.\n"
-        "Orders and journal end where the backup's catalog ends. The journal goes on with shop.restored, "
+        "The catalog takes over the orders that are newer than its copy. The journal goes on with shop.restored, "
         "and\n"
         "with higher numbers than it has ever used.\n"
         "FILE may be -, the standard input; it is copied to $TMPDIR or /var/tmp meanwhile. When root runs "

@@ -13,7 +13,7 @@
 #include <bookstore/platform/base/text.hpp>
 #include <bookstore/raft/storage/file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
-#include <bookstore/shop/order_state.hpp>
+#include <bookstore/shop/customers.hpp>
 
 #include "bookstorectl/offline/backup_contents.hpp"
 #include "bookstorectl/offline/group_folder.hpp"
@@ -116,6 +116,48 @@ std::uint64_t shop_number(Database& database, const std::string& name) {
         "read " + name, "SELECT coalesce(max(value), 0) FROM shop WHERE name = '" + name + "'"));
 }
 
+std::uint64_t row_count(Database& database, const std::string& table) {
+    if (!has_table(database, table)) return 0;
+    return static_cast<std::uint64_t>(database.integer("count " + table, "SELECT count(*) FROM " + table));
+}
+
+/// Creates the tables of `group` in `into`, which is open as `file`, and fills them from the file `source`.
+/// An unfinished file is worthless, so no transaction can be rolled back.
+void copy_tables(const std::string& group, const std::string& source, Database& into, storage::File& file) {
+    into.execute("copy", "PRAGMA journal_mode = OFF");
+    into.execute("copy", "PRAGMA secure_delete = ON"); // a page that splits must keep no copy of an erasable row
+    into.attach_immutable(source, "source");
+    const auto machine = make_machine(group); // owns the tables
+    for (const base::Table& known : machine->tables()) {
+        const base::Table table = storage::as_stored(into, known, "source");
+        if (table.columns.empty()) continue;
+        into.execute("copy", storage::create_table_sql(table));
+        // With named columns, SQLite builds the indexes anew. No checksum covers those of the source.
+        Statement insert(into, "copy",
+                         "INSERT INTO main." + quoted(table.name) + ' ' + storage::select_sql(table, "source"));
+        insert.run_while([&] {
+            file.sync_stepwise();
+            return true;
+        });
+    }
+    const auto version = std::max(into.integer("copy", "PRAGMA main.user_version"),
+                                  into.integer("copy", "PRAGMA source.user_version"));
+    into.execute("copy", "PRAGMA main.user_version = " + std::to_string(version));
+}
+
+/// Throws std::runtime_error if an archived row of the order group is invalid.
+void decode_archived(std::uint8_t table, const base::Row& row) {
+    if (table == shop::OrderState::orders_table) shop::OrderState::order_of(row);
+    if (table == shop::OrderState::journal_table) shop::OrderState::entry_of(row);
+    if (table == shop::OrderState::customers_table) shop::CustomerRow::of(row);
+}
+
+BackupContents read_backup(const std::filesystem::path& file, BackupReader::Check check) {
+    BackupReader backup(file, check);
+    backup.complete_orders({});
+    return backup.contents();
+}
+
 [[noreturn]] void refuse_existing(const std::filesystem::path& file) {
     throw std::runtime_error(file.string() + ": exists, and a backup is never overwritten");
 }
@@ -145,27 +187,7 @@ struct BackupWriter::Impl {
 
     void join(const BackupSummary& summary, const std::string& description) {
         Database database(order.path());
-        // An unfinished file is worthless, so no transaction needs to be rolled back.
-        database.execute("join", "PRAGMA journal_mode = OFF");
-        Statement(database, "attach " + catalog.path().string(), "ATTACH ? AS catalog")
-            .bind_text(0, catalog.path().native())
-            .run();
-        const shop::CatalogState state; // owns the tables
-        for (const base::Table& known : state.tables()) {
-            const base::Table table = storage::as_stored(database, known, "catalog");
-            if (table.columns.empty()) continue;
-            database.execute("join", storage::create_table_sql(table));
-            Statement insert(database, "join",
-                             "INSERT INTO main." + quoted(table.name) + ' ' +
-                                 storage::select_sql(table, "catalog"));
-            insert.run_while([this] {
-                order.sync_stepwise();
-                return true;
-            });
-        }
-        const auto version = std::max(database.integer("join", "PRAGMA main.user_version"),
-                                      database.integer("join", "PRAGMA catalog.user_version"));
-        database.execute("join", "PRAGMA main.user_version = " + std::to_string(version));
+        copy_tables("catalog", catalog.path(), database, order);
         write_summary(database, summary);
         if (description.empty()) return;
         database.execute("describe the shop", "CREATE TABLE description(text TEXT NOT NULL)");
@@ -198,7 +220,7 @@ void BackupWriter::append(std::string_view group, std::string_view bytes) {
 BackupContents BackupWriter::finish(const BackupSummary& summary, const std::string& description) {
     impl_->join(summary, description);
     impl_->order.sync();
-    auto contents = verify_backup(impl_->order.path());
+    auto contents = read_backup(impl_->order.path(), BackupReader::Check::checksums);
     rename_unless_taken(impl_->order.path(), impl_->path);
     return contents;
 }
@@ -248,9 +270,7 @@ BackupOrigin origin_of_backup(const std::filesystem::path& file) {
 }
 
 BackupContents verify_backup(const std::filesystem::path& file) {
-    BackupReader backup(file);
-    backup.verify_orders();
-    return backup.contents();
+    return read_backup(file, BackupReader::Check::rows);
 }
 
 std::uint64_t first_entry_of(const std::filesystem::path& file) {
@@ -263,72 +283,94 @@ std::uint64_t first_entry_of(const std::filesystem::path& file) {
     return first.next() ? base::row_hash(index, storage::read_row(first, journal, index)) : 0;
 }
 
-BackupReader::BackupReader(const std::filesystem::path& file)
+BackupReader::BackupReader(const std::filesystem::path& file, Check check)
     : database_(database_name(file), Database::Access::immutable) {
     contents_.summary = read_summary(database_);
     read_description(database_);
     contents_.bytes = std::filesystem::file_size(file);
-    visit_catalog([this](std::uint8_t table, const base::Row& row) {
-        if (!catalog_.tables()[table].archived) catalog_.load(table, row);
-    });
-    contents_.books = catalog_.size();
-    contents_.keys = catalog_.outcome_count();
-}
 
-void BackupReader::visit_catalog(const VisitRow& visit) {
-    visit_part("catalog", contents_.summary.catalog, visit);
-}
-
-void BackupReader::read_orders(shop::OrderState& into, const std::function<void()>& full) {
-    const auto take = [&](std::uint8_t table, const base::Row& row) {
-        into.restore(table, row, catalog_.last_order(), catalog_.journal().head.number);
-        if (into.changed_rows() >= changes_at_once) full();
+    shop::CatalogState catalog;
+    if (check != Check::none)
+        verify_part("catalog", [&](std::uint8_t table, const base::Row& row) {
+            if (check == Check::rows && !catalog.tables()[table].archived) catalog.load(table, row);
+        });
+    const auto load = [&](std::uint8_t table, const base::Row& row) {
+        if (!orders_.tables()[table].archived)
+            orders_.load(table, row);
+        else if (check == Check::rows)
+            decode_archived(table, row);
     };
-    visit_part("order", contents_.summary.order, take);
-    complete_orders(into, full);
-}
-
-void BackupReader::complete_orders(shop::OrderState& into, const std::function<void()>& full) {
-    const auto confirmed = catalog_.tables()[shop::confirmed_table];
-    Statement sales(database_, "read the confirmed sales", storage::select_sql(confirmed) + " ORDER BY 1");
-    while (sales.next()) {
-        if (into.is_recorded(shop::OrderNumber{static_cast<std::uint64_t>(sales.integer(0))})) continue;
-        into.restore(shop::OrderState::orders_table,
-                     storage::read_row(sales, confirmed, shop::confirmed_table), catalog_.last_order(),
-                     catalog_.journal().head.number);
-        if (into.changed_rows() >= changes_at_once) full();
+    if (check != Check::none) {
+        verify_part("order", load);
+    } else {
+        storage::RowReader rows(database_, orders_.tables(), storage::RowReader::Contents::loadable);
+        while (rows.next())
+            load(rows.table(), rows.row());
     }
-    full();
+    contents_.books = row_count(database_, "books");
+    contents_.keys = row_count(database_, "sold_keys") + row_count(database_, "outcomes");
 
-    for (const auto& [first, last] : into.recorded({}, SIZE_MAX))
+    // Without a journal, the catalog cannot learn of later orders, and would sell their copies again.
+    cuts_orders_ = orders_.cursor() == shop::Cursor{} && orders_.last_number() > last_sale();
+    if (cuts_orders_) orders_.clear();
+}
+
+shop::OrderNumber BackupReader::last_sale() {
+    return shop::OrderNumber{shop_number(database_, "orders")};
+}
+
+const BackupPart& BackupReader::part_of(const std::string& group) const {
+    return group == "order" ? contents_.summary.order : contents_.summary.catalog;
+}
+
+void BackupReader::write_state(const std::string& group, const std::filesystem::path& folder) {
+    if (group == "order" && cuts_orders_) return;
+    storage::File file(storage::StateFiles(folder).current, storage::File::Mode::truncate);
+    Database state(file.path());
+    state.execute("copy", storage::state_page_size_sql);
+    storage::prepare_schema(state, {});
+    copy_tables(group, database_.path(), state, file);
+    const BackupPart& part = part_of(group);
+    storage::save_position(state, {{part.version, part.term}, part.digest});
+    file.sync();
+}
+
+void BackupReader::flush(const StoreRows& store) {
+    const base::RowChanges rows = orders_.take_changes();
+    if (store) store(rows, orders_.digest());
+    orders_.changes_stored();
+}
+
+void BackupReader::complete_orders(const StoreRows& store) {
+    const auto record_all = [&](const base::Table& table, std::uint8_t index) {
+        const shop::OrderNumber last = last_sale();
+        Statement rows(database_, "read " + std::string(table.name), storage::select_sql(table) + " ORDER BY 1");
+        while (rows.next()) {
+            const shop::OrderNumber order{static_cast<std::uint64_t>(rows.integer(0))};
+            if (order > last || orders_.is_recorded(order)) continue;
+            orders_.apply(shop::RecordOrder{shop::OrderState::order_of(storage::read_row(rows, table, index))});
+            if (orders_.changed_rows() >= changes_at_once) flush(store);
+        }
+    };
+    if (cuts_orders_) record_all(orders_.tables()[shop::OrderState::orders_table], shop::OrderState::orders_table);
+    record_all(shop::CatalogState().tables()[shop::confirmed_table], shop::confirmed_table);
+    flush(store);
+
+    for (const auto& [first, last] : orders_.recorded({}, SIZE_MAX))
         contents_.orders += number(last) - number(first) + 1;
-    for (const shop::Order& sale : catalog_.unconfirmed(catalog_.last_order(), SIZE_MAX))
-        if (!into.is_recorded(sale.number)) ++contents_.unrecorded;
+    Statement sales(database_, "read the sales", "SELECT number FROM sales");
+    while (sales.next())
+        if (!orders_.is_recorded(shop::OrderNumber{static_cast<std::uint64_t>(sales.integer(0))}))
+            ++contents_.unrecorded;
 }
 
-void BackupReader::verify_orders() {
-    shop::OrderState orders;
-    read_orders(orders, [&] { orders.take_changes(); });
-}
-
-void BackupReader::count_orders() {
-    shop::OrderState orders;
-    const auto forget = [&] { orders.take_changes(); };
-    visit_part("order", contents_.summary.order, [&](std::uint8_t table, const base::Row& row) {
-        if (table != shop::OrderState::orders_table) return;
-        orders.restore(table, row, catalog_.last_order(), catalog_.journal().head.number);
-        if (orders.changed_rows() >= changes_at_once) forget();
-    });
-    complete_orders(orders, forget);
-}
-
-void BackupReader::visit_part(const std::string& group, const BackupPart& part, const VisitRow& visit) {
+void BackupReader::verify_part(const std::string& group, const VisitRow& visit) {
     const auto machine = make_machine(group); // owns the tables
     storage::RowReader rows(database_, machine->tables());
     std::uint64_t count = 0;
     for (; rows.next(); ++count)
         visit(rows.table(), rows.row());
-    if (count != part.rows || rows.digest() != part.digest)
+    if (const BackupPart& part = part_of(group); count != part.rows || rows.digest() != part.digest)
         throw CorruptionError(database_.path() + ": damaged: the rows of the " + group +
                               " group do not add up to the digest stored with them");
 }

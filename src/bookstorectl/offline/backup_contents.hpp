@@ -21,22 +21,26 @@ inline constexpr std::size_t changes_at_once = 5'000;
 
 class BackupReader {
 public:
-    using VisitRow = std::function<void(std::uint8_t table, const base::Row& row)>;
+    enum class Check : std::uint8_t {
+        none,      ///< the caller has just checked this file
+        checksums, ///< compares each row with its checksum, and both parts with their digests
+        rows,      ///< also decodes the rows
+    };
+    /// Takes changes of the order group, and its digest after them.
+    using StoreRows = std::function<void(const base::RowChanges& rows, std::uint64_t digest)>;
 
-    /// Verifies the summary and the catalog's part. Throws as verify_backup().
-    explicit BackupReader(const std::filesystem::path& file);
+    /// Throws as verify_backup().
+    explicit BackupReader(const std::filesystem::path& file, Check check = Check::checksums);
 
-    /// `orders` and `unrecorded` are 0 until read_orders() has returned.
+    /// `orders` and `unrecorded` are 0 until complete_orders() has returned.
     const BackupContents& contents() const { return contents_; }
-    void visit_catalog(const VisitRow& visit);
-    /// Gives `into` the order group's part, cut at the catalog's position, with the confirmed sales whose
-    /// orders it lacks. Calls `full` now and then, and last, to take the changes of `into`. Also verifies the
-    /// part, and throws at the end, as verify_backup(), if it is damaged. Call it once.
-    void read_orders(shop::OrderState& into, const std::function<void()>& full);
-    /// The same, without a result.
-    void verify_orders();
-    /// Like verify_orders(), but decodes only the orders. It compares the other rows with their checksums.
-    void count_orders();
+    const BackupPart& part_of(const std::string& group) const;
+
+    /// Copies the tables of a group into a new state.db in `folder`, whose path is absolute. The order group
+    /// also needs the changes from complete_orders() or replay_orders().
+    void write_state(const std::string& group, const std::filesystem::path& folder);
+    /// Gives `store`, if any, the orders that only the catalog has, and counts the orders. Call it once.
+    void complete_orders(const StoreRows& store);
 
     struct Replayed {
         LogEnd end;
@@ -45,21 +49,23 @@ public:
         shop::Cursor cursor{};              ///< the journal's last entry
         std::uint64_t customer_changes = 0; ///< corrections and erasures, which have no entries
     };
-    using StoreRows = std::function<void(const base::RowChanges& rows, std::uint64_t digest)>;
-    /// In place of read_orders(): gives `store`, if any, the order group's whole part, and then the changes
-    /// that the commands in `log` make. Throws DamagedLog unless `until_damage`, and as verify_backup().
+    /// In place of complete_orders(): first gives `store` the changes that the commands in `log` make.
+    /// Throws DamagedLog unless `until_damage`.
     /// Leaves out the records that were written after `until`.
     Replayed replay_orders(const std::filesystem::path& log, bool until_damage, const StoreRows& store,
                            std::optional<base::WallTime> until = {});
 
 private:
-    /// Adds the confirmed sales whose orders the order group has lost, and counts the orders.
-    void complete_orders(shop::OrderState& into, const std::function<void()>& full);
-    void visit_part(const std::string& group, const BackupPart& part, const VisitRow& visit);
+    using VisitRow = std::function<void(std::uint8_t table, const base::Row& row)>;
+
+    void verify_part(const std::string& group, const VisitRow& visit);
+    void flush(const StoreRows& store);
+    shop::OrderNumber last_sale(); ///< in the catalog's part
 
     storage::sqlite::Database database_;
     BackupContents contents_;
-    shop::CatalogState catalog_;
+    shop::OrderState orders_;
+    bool cuts_orders_ = false; ///< orders_ begins empty, and gets the orders up to last_sale()
 };
 
 /// The hash of the first row of a backup's journal; 0: there is none. Verifies only that row.

@@ -111,7 +111,7 @@ void replay_page(const replication::LogPage& page, shop::OrderState& orders, con
 
 Finding verify_set(const BackupSet& set) {
     try {
-        BackupReader backup(set.backup());
+        BackupReader backup(set.backup(), BackupReader::Check::rows);
         const LogEnd end = backup.replay_orders(set.log(), false, {}).end;
         std::string text = std::to_string(backup.contents().orders) + " orders; begun " +
                            base::to_iso8601(backup.contents().summary.at) + ", last change " +
@@ -168,7 +168,7 @@ std::filesystem::path choose_backup(const std::filesystem::path& source,
 
 BackupContents verify_source(const std::filesystem::path& backup, bool until_damage) {
     if (find_sets(backup).empty()) return verify_backup(backup);
-    BackupReader reader(BackupSet{backup}.backup());
+    BackupReader reader(BackupSet{backup}.backup(), BackupReader::Check::rows);
     reader.replay_orders(BackupSet{backup}.log(), until_damage, {});
     return reader.contents();
 }
@@ -223,22 +223,6 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
                                                    const StoreRows& store,
                                                    std::optional<base::WallTime> until) {
     const BackupPart& part = contents_.summary.order;
-    shop::OrderState orders;
-    base::RowChanges rows;
-    const auto flush = [&] {
-        rows.append(orders.take_changes());
-        if (store) store(rows, orders.digest());
-        orders.changes_stored();
-        rows = {};
-    };
-    // Not OrderState::restore(): the commands would be refused without the exact cursor and counters.
-    visit_part("order", part, [&](std::uint8_t table, const base::Row& row) {
-        if (!orders.tables()[table].archived) orders.load(table, row);
-        rows.put(table, row);
-        if (rows.weight() >= changes_at_once) flush();
-    });
-    flush();
-
     Replayed replayed{{{0, part.version, part.term, part.digest}, contents_.summary.at}};
     try {
         CommandLogReader reader(log);
@@ -250,12 +234,12 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
         std::uint64_t flushed_bytes = 0;
         while (const auto page = reader.next()) {
             if (until && reader.end().at > *until) break;
-            replay_page(*page, orders, log);
+            replay_page(*page, orders_, log);
             replayed.end = reader.end();
-            if (orders.changed_rows() < changes_at_once &&
+            if (orders_.changed_rows() < changes_at_once &&
                 replayed.end.bytes < flushed_bytes + replayed_bytes_at_once)
                 continue;
-            flush();
+            flush(store);
             flushed_bytes = replayed.end.bytes;
         }
         replayed.end.torn_bytes = reader.end().torn_bytes;
@@ -263,10 +247,10 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
         if (!until_damage) throw;
         replayed.damage = damage.what();
     }
-    complete_orders(orders, flush);
-    replayed.digest = orders.digest();
-    replayed.cursor = orders.cursor();
-    replayed.customer_changes = orders.customers().changes();
+    complete_orders(store);
+    replayed.digest = orders_.digest();
+    replayed.cursor = orders_.cursor();
+    replayed.customer_changes = orders_.customers().changes();
     return replayed;
 }
 

@@ -39,71 +39,41 @@ struct UnfinishedFolder {
     const std::filesystem::path path;
 };
 
-/// Writes a group's state durably and returns its digest. The state is consistent only at the end.
-std::uint64_t write_orders(storage::StateStore& state, BackupReader& backup,
-                           storage::StateStore::Position position) {
-    shop::OrderState orders;
-    const auto write = [&] {
-        state.apply(orders.take_changes(), position, orders.digest());
-        orders.changes_stored();
-        state.checkpoint();
-    };
-    backup.read_orders(orders, write);
-    return orders.digest();
-}
-
-std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
-                            storage::StateStore::Position position, const RestoreTarget& target,
-                            Restored& restored) {
-    shop::CatalogState machine;
-    base::RowChanges changes;
-    std::uint64_t digest = 0;
-    const auto write = [&] {
-        state.apply(std::exchange(changes, {}), position, digest);
-        state.checkpoint();
-    };
-    backup.visit_catalog([&](std::uint8_t table, const base::Row& row) {
-        if (machine.tables()[table].in_digest) digest += base::row_hash(table, row);
-        changes.put(table, row);
-        if (changes.weight() >= changes_at_once) write();
-    });
-    write();
-    state.load(machine); // verifies what a process will load
-    machine.apply(first_command(machine, target.owner_code));
-    restored.has_owner_link = !machine.staff().empty();
-    state.apply(machine.take_changes(), position, machine.digest());
-    state.checkpoint();
-    return machine.digest();
-}
-
-/// Writes the state of a group, and verifies the rest of the backup. Fills `restored`, and returns the
-/// position.
+/// Writes the state of a group durably. Fills `restored`, and returns the position.
 storage::StateStore::Position write_state(const std::filesystem::path& folder, BackupReader& backup,
                                           const RestoreTarget& target, Restored& restored) {
+    backup.write_state(target.group, folder);
     const auto machine = make_machine(target.group); // owns the tables
     const auto state = storage::open_sqlite_state(folder.string(), machine->tables());
     const bool is_order = target.group == "order";
-    const auto& part = is_order ? backup.contents().summary.order : backup.contents().summary.catalog;
+    const BackupPart& part = backup.part_of(target.group);
     storage::StateStore::Position position{part.version, part.term};
-    if (restored.set.empty()) {
-        if (!is_order) backup.count_orders();
-        restored.digest = is_order ? write_orders(*state, backup, position)
-                                   : write_catalog(*state, backup, position, target, restored);
-        return position;
-    }
     const auto store = [&](const base::RowChanges& rows, std::uint64_t digest) {
-        if (!is_order) return;
         state->apply(rows, position, digest);
         state->checkpoint();
+        restored.digest = digest;
     };
-    const auto replayed =
-        backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage, store, target.until);
-    restored.last_change = replayed.end.at;
-    restored.loss = replayed.end.torn_bytes > 0 ? describe_torn_end(replayed.end) : replayed.damage;
-    if (is_order) position = {replayed.end.point.index, replayed.end.point.term};
-    store({}, replayed.digest);
+    const auto store_orders = is_order ? BackupReader::StoreRows(store) : nullptr;
+    if (restored.set.empty()) {
+        backup.complete_orders(store_orders);
+    } else {
+        const auto replayed =
+            backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage, store_orders, target.until);
+        restored.last_change = replayed.end.at;
+        restored.loss = replayed.end.torn_bytes > 0 ? describe_torn_end(replayed.end) : replayed.damage;
+        if (is_order) {
+            position = {replayed.end.point.index, replayed.end.point.term};
+            store({}, replayed.digest);
+        }
+    }
+    if (is_order) return position;
+
     // The catalog takes the later entries over when both groups run.
-    restored.digest = is_order ? replayed.digest : write_catalog(*state, backup, position, target, restored);
+    shop::CatalogState catalog;
+    state->load(catalog);
+    catalog.apply(first_command(catalog, target.owner_code));
+    restored.has_owner_link = !catalog.staff().empty();
+    store(catalog.take_changes(), catalog.digest());
     return position;
 }
 
@@ -126,7 +96,7 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
                         const RestoreTarget& target) {
     const std::vector<BackupSet> sets = find_sets(choose_backup(file, target.until));
     const std::filesystem::path base_file = sets.empty() ? file : sets.back().backup();
-    BackupReader backup(base_file);
+    BackupReader backup(base_file, target.is_checked ? BackupReader::Check::none : BackupReader::Check::checksums);
     if (const auto id = shop_id_of_backup(base_file); id != 0 && target.shop_id != 0 && id != target.shop_id)
         throw std::runtime_error(file.string() + ": is a backup of another shop (" + base::hex(id) +
                                  ") than the one that runs (" + base::hex(target.shop_id) +
@@ -139,8 +109,7 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
     give_to_owner_of(data.path(), data.path() / "lock"); // it stays, also after a failure
     const UnfinishedFolder folder(data);
 
-    const auto& summary = backup.contents().summary;
-    const auto& part = target.group == "order" ? summary.order : summary.catalog;
+    const BackupPart& part = backup.part_of(target.group);
     Restored restored;
     if (!sets.empty()) restored.set = sets.back().folder;
     const auto position = write_state(folder.path, backup, target, restored);

@@ -44,10 +44,11 @@ Database::Database(std::string path, Access access) : path_(std::move(path)) {
     const int use =
         access == Access::write ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY;
     const bool immutable = access == Access::immutable;
+    const bool is_uri = immutable || path_.starts_with('/'); // attach() needs the flag, which leaves such a path alone
     const std::string name = immutable ? immutable_uri(path_) : path_;
     const int code = sqlite3_open_v2(
         name.c_str(), &handle,
-        use | (immutable ? SQLITE_OPEN_URI : 0) | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, nullptr);
+        use | (is_uri ? SQLITE_OPEN_URI : 0) | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, nullptr);
     handle_.reset(handle); // most failures return a handle, too
     if (code != SQLITE_OK) fail("open");
     sqlite3_busy_timeout(handle, busy_wait_ms);
@@ -59,6 +60,12 @@ Database::Database(std::string path, Access access) : path_(std::move(path)) {
             return SQLITE_OK;
         },
         &wal_pages_);
+}
+
+void Database::attach_immutable(const std::string& path, std::string_view schema) {
+    INVARIANT(path_.starts_with('/'));
+    const std::string uri = immutable_uri(path);
+    Statement(*this, "attach " + path, "ATTACH ? AS " + quoted(schema)).bind_text(0, uri).run();
 }
 
 void Database::execute(std::string_view operation, const std::string& sql) {

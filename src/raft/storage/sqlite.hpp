@@ -44,6 +44,9 @@ public:
     Database(const Database&) = delete;
     Database& operator=(const Database&) = delete;
 
+    /// Adds a file as Access::immutable would open it. This database must have an absolute path.
+    void attach_immutable(const std::string& path, std::string_view schema);
+
     /// Runs SQL and ignores its rows. `operation` names it in an Error, e.g. "apply changes".
     void execute(std::string_view operation, const std::string& sql);
     /// The first column of the first row, as a number; for pragmas and counts.

@@ -217,25 +217,6 @@ void Customers::follow(const Entry& entry) {
     if (const Key* key = keys_.find(id)) set_use(*key, use_after(entry, key->use), entry.at);
 }
 
-void Customers::restore(const Entry& entry) {
-    Use& use = restored_uses_[customer_named_by(entry)];
-    use = use_after(entry, use);
-}
-
-void Customers::restore(std::uint8_t table, const base::Row& row) {
-    if (table == OrderState::customers_table) {
-        const CustomerRow stored = CustomerRow::of(row);
-        rows_.put(stored);
-        counters_.last_row = std::max(counters_.last_row, stored.row);
-    } else if (table == OrderState::customer_keys_table) {
-        // The backup's `use` may come from entries that are cut off.
-        Key key = record::RowReader(keys_.layout(), row).record<Key>();
-        if (const Use use = restored_uses_[key.id]; use != Use::none || key.use != Use::refused)
-            key.use = use;
-        index(keys_.put(key));
-    }
-}
-
 bool Customers::has_keys_before(base::WallTime time) const {
     return !by_need_.empty() && by_need_.begin()->first < time;
 }

@@ -76,13 +76,6 @@ OrderOutcome ImageStore::apply(const RemoveImages& command) {
     return Done{};
 }
 
-void ImageStore::restore(std::uint8_t table, const base::Row& row) {
-    if (table == OrderState::images_table)
-        index(images_.put(record::RowReader(images_.layout(), row).record<ImageRow>()));
-    else
-        files_.put(record::RowReader(files_.layout(), row).record<ImageFileRow>());
-}
-
 bool ImageStore::contains(std::string_view hash) const {
     const ImageRow* image = images_.find(image_id(hash));
     return image != nullptr && image->hash == hash;

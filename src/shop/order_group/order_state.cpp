@@ -77,7 +77,7 @@ private:
 };
 
 struct EntryRow {
-    static constexpr std::size_t order_column = 3, details_column = 5;
+    static constexpr std::size_t order_column = 3;
 
     EntryNumber number{};
     base::WallTime at{};
@@ -208,8 +208,7 @@ struct OrderState::Impl {
             if (MUTANT("skips-entry") && number(stored.entry.number) % 16 == 0 && &stored != &entries.back())
                 continue;
             complete(stored.entry, command.at);
-            store(stored,
-                  record::to_json(static_cast<const EntryDetails&>(stored.entry), record::Hidden::written));
+            store(stored);
         }
         return Done{};
     }
@@ -229,9 +228,9 @@ struct OrderState::Impl {
         if (entry.at == base::WallTime{}) entry.at = now;
     }
 
-    /// `details`: the entry's EntryDetails as JSON.
-    void store(const StoredEntry& stored, std::string details) {
+    void store(const StoredEntry& stored) {
         const Entry& entry = stored.entry;
+        std::string details = record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written);
         journal.put({entry.number, entry.at, entry.type, entry.order, stored.hash, std::move(details)});
         std::int64_t id = static_cast<std::int64_t>(entry.number) * Movement::per_entry;
         for (const auto& [item, delta] : entry.stock) {
@@ -451,60 +450,6 @@ std::vector<std::uint64_t> OrderState::open_customers() const {
 base::Selection OrderState::select_payment(std::string_view payment_id) {
     constexpr std::size_t entries_max = 100; // one is enough; hashes hardly ever collide
     return {payments_table, 0, entries_max, PaymentRow::hash_column, positive_hash(payment_id)};
-}
-
-void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber last_order,
-                         EntryNumber last_entry) {
-    // No default: a new table does not compile until it has its rule here.
-    switch (static_cast<Table>(table)) {
-    case orders_table:
-        if (Order order = order_of(row); order.number <= last_order)
-            impl_->apply(RecordOrder{std::move(order)});
-        return;
-    case journal_table:
-        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) {
-            impl_->store(stored, std::get<std::string>(row[EntryRow::details_column]));
-            impl_->customers.restore(stored.entry);
-        }
-        return;
-    case cursor_table: { // its other rows follow from the journal
-        record::RowReader in(tables()[table], row);
-        const std::string& name = in.text();
-        const auto value = static_cast<std::uint64_t>(in.integer(INT64_MIN, INT64_MAX));
-        if (name == "shop_id") impl_->cursor.shop_id = value;
-        if (name == "shop_id_after") impl_->cursor.shop_id_after = EntryNumber{value};
-        if (name == "followed") impl_->cursor.followed = value;
-        return;
-    }
-    case followers_table: {
-        const auto follower = record::RowReader(tables()[table], row).record<FollowerRow>();
-        impl_->apply(AdvanceFollower{follower.name, std::min(follower.entry, cursor().number)});
-        return;
-    }
-    case customers_table:
-    case customer_keys_table:
-        impl_->customers.restore(table, row);
-        return;
-    case outbox_table:
-    case outbox_keys_table:
-    case stripe_account_table:
-        impl_->outbox.restore(table, row, cursor().number);
-        return;
-    case images_table:
-    case image_files_table:
-        impl_->images.restore(table, row);
-        return;
-    case customer_orders_table:
-    case customer_counters_table:
-    case order_changes_table:
-    case open_orders_table:
-    case payments_table:
-    case recorded_table:
-    case movements_table:
-    case stock_table:
-    case settings_table:
-        return; // these follow from the others
-    }
 }
 
 base::Selection OrderState::select_entries(EntryNumber after, std::size_t limit, OrderNumber order) {

@@ -76,19 +76,6 @@ OrderOutcome Outbox::apply(const NoteStripeAccount& command) {
     return Done{};
 }
 
-void Outbox::restore(std::uint8_t table, const base::Row& row, EntryNumber last_entry) {
-    if (table == OrderState::stripe_account_table) {
-        account_.put(record::RowReader(account_.layout(), row).record<StripeAccountRow>());
-        return;
-    }
-    if (table == OrderState::outbox_keys_table) {
-        keys_.put(record::RowReader(keys_.layout(), row).record<OutboxKey>());
-        return;
-    }
-    const auto mail = record::RowReader(mails_.layout(), row).record<UnsentMail>();
-    if (mail.entry <= last_entry) put(mail);
-}
-
 bool Outbox::follows_another(const UnsentMail& mail) const {
     const auto stands_alone = [](const UnsentMail& one) {
         return one.order == OrderNumber{} || one.about == entry_type::customer_changed; // to a former address

@@ -68,7 +68,7 @@ class Backup(unittest.TestCase):
         self.assertGreater(self.shop.get('/v1/books/1').json()['version'], version)
         self.assertNotIn('price', after) # remembered, but no purchase
         self.ctl('audit', f'--wait={TIMEOUT_S}')
-        # The orders were copied after the catalog, and are cut at its position.
+        # The orders were copied after the catalog, which has taken their later entries over.
         *kept, restored, _ = explained_journal(self, self.shop)
         self.assertEqual(('shop.restored', entries[:len(kept)]), (restored['type'], kept))
         self.assertGreater(restored['number'], entries[-1]['number'])

@@ -391,10 +391,16 @@ void Shop::restart_all() {
     settle();
 }
 
-void Shop::back_up() {
-    run_for(base::seconds(5)); // until the disks have all rows
-    for (const std::string group : {"catalog", "order"})
+void Shop::back_up(const std::function<void()>& meanwhile) {
+    constexpr base::Duration until_stored = base::seconds(5);
+    run_for(until_stored);
+    for (const std::string group : {"catalog", "order"}) {
+        if (meanwhile && group == "order") {
+            meanwhile();
+            run_for(until_stored);
+        }
         impl_->backup[group] = impl_->hosts.at(leader(group)).files.at(group).state.written;
+    }
 }
 
 void Shop::restore() {
@@ -408,6 +414,7 @@ void Shop::restore() {
                            const std::function<void()>& fill) {
         GroupFiles& files = impl_->hosts.at(group + "-0").files[group];
         const auto position = impl_->backup.at(group).position;
+        files.state.written = impl_->backup.at(group);
         test::MemoryState state(files.state);
         state.load(machine);
         fill();
@@ -418,18 +425,13 @@ void Shop::restore() {
                                              position, 0, 0, slots, base::feature_level, impl_->world.random)
                                              .write);
     };
-    impl_->hosts.at("catalog-0").files["catalog"].state.written = impl_->backup.at("catalog");
     shop::CatalogState catalog;
     store("catalog", catalog, [&] {
         catalog.apply(
             shop::RenumberChanges{catalog.last_change(), static_cast<std::uint64_t>(now()) * 1'000});
     });
     shop::OrderState orders;
-    store("order", orders, [&] {
-        for (const auto& [key, row] : impl_->backup.at("order").rows)
-            orders.restore(key.first, row, shop::OrderNumber{shop::order_number_max},
-                           catalog.journal().head.number);
-    });
+    store("order", orders, [] {});
     restart_all();
     staff.repeating().get("/v1/orders?limit=1").expect(200);
 }

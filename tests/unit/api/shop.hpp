@@ -66,8 +66,8 @@ public:
     void restart(const std::string& process);
     /// The same for all processes at once.
     void restart_all();
-    /// Lets the shop become quiet, and copies the states of both groups.
-    void back_up();
+    /// Lets the shop become quiet, and copies the states of both groups. `meanwhile` runs between the copies.
+    void back_up(const std::function<void()>& meanwhile = {});
     /// Kills all processes, replaces their disks by that copy, as `bookstorectl restore` does, and settles.
     void restore();
     /// Starts a killed process, and returns at once.

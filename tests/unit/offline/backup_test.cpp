@@ -91,7 +91,7 @@ void pay_and_dispute(shop::CatalogState& catalog, shop::OrderState& orders) {
     REQUIRE(std::holds_alternative<shop::OrderChanged>(catalog.apply(dispute)));
 }
 
-TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's position",
+TEST_CASE("a restore keeps every table, and the orders that are newer than the catalog",
           "[offline][backup]") {
     const TemporaryFolder folder;
     SavedShop saved;
@@ -116,18 +116,19 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
     };
     saved.catalog.clear();
     saved.orders.clear();
-    shop::OrderState expected;
-    trade(saved.catalog, expected);
+    shop::OrderState earlier;
+    trade(saved.catalog, earlier);
     shop::CatalogState later;
     trade(later, saved.orders);
-    later.apply(shop::Sell{"cut", {{item, 3}}, base::WallTime{8}});
+    later.apply(shop::Sell{"later", {{item, 3}}, base::WallTime{8}});
     follow(later, saved.orders);
-    CHECK(saved.write(folder.path() / "backup").orders == 2);
+    CHECK(saved.write(folder.path() / "backup").orders == 3);
 
     CHECK(restore_backup(folder.path() / "backup", folder.path() / "order", {"order", 0, 1}).digest ==
-          expected.digest());
+          saved.orders.digest());
+    CHECK_FALSE(verify_directory(folder.path() / "order").damaged());
     // A new table fails here until this test fills it.
-    for (const base::Table& table : expected.tables())
+    for (const base::Table& table : earlier.tables())
         CHECK(query(folder.path() / "order/order",
                     ("SELECT count(*) > 0 FROM " + std::string(table.name)).c_str()) == "1\n");
     restore_backup(folder.path() / "backup", folder.path() / "catalog", {"catalog", 0, 1});
@@ -282,7 +283,7 @@ TEST_CASE("a flipped bit in a backup is found or changes nothing that is restore
     }
 }
 
-TEST_CASE("each group is restored as a single replica, with the orders that the catalog knows",
+TEST_CASE("each group is restored as one replica; without a journal, later orders are left out",
           "[offline][restore]") {
     const TemporaryFolder folder;
     const auto file = folder.path() / "shop.backup";
@@ -307,9 +308,8 @@ TEST_CASE("each group is restored as a single replica, with the orders that the 
     CHECK(recovery.replica().last_index == 30);
 }
 
-TEST_CASE("a restore syncs in steps", "[offline][restore]") {
+TEST_CASE("a restore syncs the orders that it adds in steps", "[offline][restore]") {
     const TemporaryFolder folder;
-    const auto* const group = GENERATE("order", "catalog");
     const auto syncs_with = [&](int sales) {
         SavedShop shop;
         shop.catalog.apply(shop::Update{item, sales, std::nullopt});
@@ -319,7 +319,7 @@ TEST_CASE("a restore syncs in steps", "[offline][restore]") {
         const auto file = folder.path() / std::to_string(sales);
         shop.write(file);
         const storage::test::FaultyDisk disk;
-        restore_backup(file, file.string() + "-restored", {group, 0, 1});
+        restore_backup(file, file.string() + "-restored", {"order", 0, 1});
         return disk.syncs();
     };
     CHECK(syncs_with(16'000) >= syncs_with(0) + 3);

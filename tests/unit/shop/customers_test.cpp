@@ -81,12 +81,6 @@ public:
         return found;
     }
 
-    void restore_from(StoredCustomers& backup, EntryNumber last_entry, OrderNumber last_order) {
-        backup.data(1);
-        for (const auto& [key, row] : backup.stored_)
-            state.restore(key.first, row, last_order, last_entry);
-    }
-
     OrderState state;
 
 private:
@@ -314,43 +308,14 @@ TEST_CASE("the number of keys has a limit, and they are forgotten in steps", "[s
     CHECK(std::holds_alternative<CustomerStored>(state.apply(StoreCustomer{0, reader, noon})));
 }
 
-TEST_CASE("a restore takes the use of data from the entries that it keeps", "[shop][customers]") {
-    StoredCustomers backup;
-    const std::uint64_t ordered = backup.add(1, reader);
-    const std::uint64_t erased = backup.add(2, reader);
-    const std::uint64_t open = backup.add(3, reader);
-    const std::uint64_t cut_off = backup.add(4, reader);
-    backup.follow(entry_type::order_placed, ordered);
-    backup.follow(entry_type::order_placed, erased);
-    backup.follow(entry_type::reservation_created, open);
-    backup.follow(entry_type::reservation_released, open);
-    backup.follow(entry_type::order_placed, cut_off);
-    backup.state.apply(backup.change(ordered, buyer));
-    backup.state.apply(backup.change(erased, std::nullopt));
-
+TEST_CASE("a checkout is remembered after its data is erased", "[shop][customers]") {
     StoredCustomers shop;
-    shop.restore_from(backup, EntryNumber{3}, OrderNumber{2});
-    CHECK(shop.add(2, reader) == erased);
-    CHECK(shop.add(5, reader) > cut_off + 1);
-    shop.forget(hours_later(1));
-    CHECK(shop.data(ordered) == buyer);
-    CHECK_FALSE(shop.data(erased));
-    CHECK(shop.data(open) == reader);
-    CHECK_FALSE(shop.data(cut_off));
-    CHECK(shop.rows(Customers::select_orders(cut_off, {}, 9)).empty());
-}
-
-TEST_CASE("a checkout is remembered after its data is erased, and after a restore", "[shop][customers]") {
-    StoredCustomers backup;
-    CHECK(backup.state.customers().empty());
-    const std::uint64_t id = backup.add(1, reader);
-    backup.follow(entry_type::order_placed, id);
-    backup.state.apply(backup.change(id, std::nullopt));
-    backup.forget(hours_later(100'000));
-    CHECK_FALSE(backup.state.customers().empty());
-
-    StoredCustomers shop;
-    shop.restore_from(backup, EntryNumber{1}, OrderNumber{1});
+    CHECK(shop.state.customers().empty());
+    const std::uint64_t id = shop.add(1, reader);
+    shop.follow(entry_type::order_placed, id);
+    shop.state.apply(shop.change(id, std::nullopt));
+    shop.forget(hours_later(100'000));
+    CHECK_FALSE(shop.data(id));
     CHECK_FALSE(shop.state.customers().empty());
 }
 

@@ -51,17 +51,6 @@ TEST_CASE("the outbox forgets only its oldest key", "[shop][outbox][limits]") {
     CHECK(std::holds_alternative<Done>(state.apply(ChangeMails{.action = dismiss, .key_hash = 1})));
 }
 
-TEST_CASE("a restore keeps the mails of the entries that it keeps", "[shop][outbox]") {
-    record::Tables tables;
-    Outbox outbox(tables);
-    for (const std::int64_t entry : {1, 2})
-        outbox.restore(
-            OrderState::outbox_table,
-            {2 * entry + 2, entry, entry, "order.placed", "customer", "failed", std::int64_t{0}, "failed"},
-            EntryNumber{1});
-    CHECK(outbox.problems({}) == std::vector{mail_of(1, true)});
-}
-
 TEST_CASE("an account that fails again and again causes one mail an hour", "[shop][outbox][limits]") {
     OrderState state;
     const auto mailed_at = [&](std::int64_t second) {

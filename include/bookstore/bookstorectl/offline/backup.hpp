@@ -2,8 +2,7 @@
 /// \file
 /// A backup of the shop: one SQLite file with the tables of both groups, and a table `backup` that says which
 /// versions they are. The part of the orders is begun after that of the catalog has ended, so it has every
-/// confirmed sale and every entry. It may also have later ones, which are not restored: their copies are in
-/// stock in the catalog's part.
+/// confirmed sale and every entry. It may also have later ones, which a restored catalog takes over.
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -50,7 +49,7 @@ public:
 
     /// Appends to the snapshot of `group`, "order" or "catalog".
     void append(std::string_view group, std::string_view bytes);
-    /// Joins both snapshots, reads everything back, verifies it, and gives the file its name, durably.
+    /// Joins both snapshots, compares every row with its checksum, and gives the file its name, durably.
     BackupContents finish(const BackupSummary& summary, const std::string& description = {});
 
 private:
@@ -58,7 +57,7 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-/// Reads every row and verifies the digests. Throws storage::CorruptionError that says what is wrong, or
+/// Decodes every row and verifies the digests. Throws storage::CorruptionError that says what is wrong, or
 /// UnreadableBackup (backup_file.hpp) when the file cannot be opened or is no backup of this format. Some
 /// damage is a plain std::runtime_error. Blocks; needs memory for the catalog's state.
 BackupContents verify_backup(const std::filesystem::path& file);
