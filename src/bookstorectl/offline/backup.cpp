@@ -125,7 +125,8 @@ std::uint64_t row_count(Database& database, const std::string& table) {
 /// An unfinished file is worthless, so no transaction can be rolled back.
 void copy_tables(const std::string& group, const std::string& source, Database& into, storage::File& file) {
     into.execute("copy", "PRAGMA journal_mode = OFF");
-    into.execute("copy", "PRAGMA secure_delete = ON"); // a page that splits must keep no copy of an erasable row
+    into.execute("copy",
+                 "PRAGMA secure_delete = ON"); // a page that splits must keep no copy of an erasable row
     into.attach_immutable(source, "source");
     const auto machine = make_machine(group); // owns the tables
     for (const base::Table& known : machine->tables()) {
@@ -134,7 +135,8 @@ void copy_tables(const std::string& group, const std::string& source, Database& 
         into.execute("copy", storage::create_table_sql(table));
         // With named columns, SQLite builds the indexes anew. No checksum covers those of the source.
         Statement insert(into, "copy",
-                         "INSERT INTO main." + quoted(table.name) + ' ' + storage::select_sql(table, "source"));
+                         "INSERT INTO main." + quoted(table.name) + ' ' +
+                             storage::select_sql(table, "source"));
         insert.run_while([&] {
             file.sync_stepwise();
             return true;
@@ -187,7 +189,7 @@ struct BackupWriter::Impl {
 
     void join(const BackupSummary& summary, const std::string& description) {
         Database database(order.path());
-        copy_tables("catalog", catalog.path(), database, order);
+        copy_tables("catalog", database_name(catalog.path()), database, order);
         write_summary(database, summary);
         if (description.empty()) return;
         database.execute("describe the shop", "CREATE TABLE description(text TEXT NOT NULL)");
@@ -344,15 +346,18 @@ void BackupReader::flush(const StoreRows& store) {
 void BackupReader::complete_orders(const StoreRows& store) {
     const auto record_all = [&](const base::Table& table, std::uint8_t index) {
         const shop::OrderNumber last = last_sale();
-        Statement rows(database_, "read " + std::string(table.name), storage::select_sql(table) + " ORDER BY 1");
+        Statement rows(database_, "read " + std::string(table.name),
+                       storage::select_sql(table) + " ORDER BY 1");
         while (rows.next()) {
             const shop::OrderNumber order{static_cast<std::uint64_t>(rows.integer(0))};
             if (order > last || orders_.is_recorded(order)) continue;
-            orders_.apply(shop::RecordOrder{shop::OrderState::order_of(storage::read_row(rows, table, index))});
+            orders_.apply(
+                shop::RecordOrder{shop::OrderState::order_of(storage::read_row(rows, table, index))});
             if (orders_.changed_rows() >= changes_at_once) flush(store);
         }
     };
-    if (cuts_orders_) record_all(orders_.tables()[shop::OrderState::orders_table], shop::OrderState::orders_table);
+    if (cuts_orders_)
+        record_all(orders_.tables()[shop::OrderState::orders_table], shop::OrderState::orders_table);
     record_all(shop::CatalogState().tables()[shop::confirmed_table], shop::confirmed_table);
     flush(store);
 
