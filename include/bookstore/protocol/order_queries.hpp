@@ -15,7 +15,7 @@ namespace bookstore::roles {
 /// An empty text selects all orders. Linearizable for each order.
 struct ListOrders {
     static constexpr std::size_t examined_max = 2'000;      ///< orders in one call
-    static constexpr std::size_t searched_max = 20'000;     ///< names in one call
+    static constexpr std::size_t searched_max = 20'000;     ///< orders that one search reads
     static constexpr std::size_t page_bytes_max = 1u << 20; ///< a page ends with the order that exceeds it
 
     std::string status = {}, payment = {}, email = {};

@@ -3,6 +3,7 @@
 /// The order group's state machine: the orders and the journal.
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -112,6 +113,10 @@ public:
     /// The customers of the open orders, sorted.
     std::vector<std::uint64_t> open_customers() const;
 
+    /// `watcher` gets the id of each customer who is corrected or erased, and 0 from clear(). It replaces the
+    /// one before.
+    void watch_customers(std::function<void(std::uint64_t id)> watcher) { watcher_ = std::move(watcher); }
+
     /// Rows of `journal`: of one order, unless that is 0.
     static base::Selection select_entries(EntryNumber after, std::size_t limit, OrderNumber order = {});
     /// Rows of `movements`.
@@ -131,6 +136,7 @@ private:
 
     struct Impl;
     std::unique_ptr<Impl> impl_;
+    std::function<void(std::uint64_t id)> watcher_;
 };
 
 } // namespace bookstore::shop

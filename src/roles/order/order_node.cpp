@@ -128,7 +128,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
           },
           [this] { return replica_.feature_level(); }) {
     const order::ServiceContext shared{context_, replica_, journal_, link_};
-    services_.push_back(order::make_order_queries(shared, disk_));
+    services_.push_back(order::make_order_queries(shared, disk_, state_));
     services_.push_back(order::make_customer_service(shared));
     for (const cluster::WebhookEndpoint& endpoint : context.config.webhooks)
         services_.push_back(order::make_notifier(shared, endpoint));

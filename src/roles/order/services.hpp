@@ -30,7 +30,8 @@ public:
 };
 
 /// Orders with their state, lists of them, and reports.
-std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk);
+std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk,
+                                            shop::OrderState& state);
 /// Stores, corrects and erases personal data.
 std::unique_ptr<Service> make_customer_service(const ServiceContext& context);
 /// Sends mail, and keeps what is not sent.
@@ -49,14 +50,12 @@ read_customer(OrderReplica& replica, std::uint64_t id, base::TimePoint deadline)
 /// The same, but also nothing when an erasure has left the recipient of an invoice.
 Call<std::optional<shop::Customer>> read_whole_customer(OrderReplica& replica, std::uint64_t id,
                                                         base::TimePoint deadline);
+/// As read_whole_customer(), by id. `ids` rise.
+Call<std::map<std::uint64_t, shop::Customer>>
+read_whole_customers(OrderReplica& replica, std::vector<std::int64_t> ids, base::TimePoint deadline);
 /// At most `limit` orders above `after` whose customer has this e-mail address, by number. Ignores case.
 boost::asio::awaitable<base::result<std::vector<shop::OrderNumber>>>
 orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber after, std::size_t limit,
                    base::TimePoint deadline);
-/// Those of `orders` whose customer's name, or one of whose titles, has all words of `sought`, whatever their
-/// case and accents, or whose telephone number has its digits. `orders` are neighbours, at least one.
-Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
-                                                      std::vector<shop::OrderNumber> orders,
-                                                      std::string sought, base::TimePoint deadline);
 
 } // namespace bookstore::roles::order

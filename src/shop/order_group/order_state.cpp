@@ -230,7 +230,8 @@ struct OrderState::Impl {
 
     void store(const StoredEntry& stored) {
         const Entry& entry = stored.entry;
-        std::string details = record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written);
+        std::string details =
+            record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written);
         journal.put({entry.number, entry.at, entry.type, entry.order, stored.hash, std::move(details)});
         std::int64_t id = static_cast<std::int64_t>(entry.number) * Movement::per_entry;
         for (const auto& [item, delta] : entry.stock) {
@@ -337,6 +338,9 @@ std::string OrderState::apply(std::string_view command) {
 }
 
 OrderOutcome OrderState::apply(const OrderCommand& command) {
+    if (const auto* changes = std::get_if<ChangeCustomers>(&command); changes != nullptr && watcher_)
+        for (const CustomerChange& change : changes->changes)
+            watcher_(change.id);
     return std::visit([this](const auto& specific) { return impl_->apply(specific); }, command);
 }
 
@@ -356,6 +360,7 @@ std::optional<std::uint64_t> OrderState::feature_level_of(std::string_view comma
 }
 
 std::shared_ptr<void> OrderState::clear() {
+    if (watcher_) watcher_(0);
     return std::exchange(impl_, std::make_unique<Impl>());
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <boost/algorithm/string/split.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -77,64 +76,6 @@ bool has_only_recipient(const shop::CustomerRow& row) {
     const shop::Customer& data = *row.data;
     return data.billing && data == shop::Customer::of(*data.billing);
 }
-
-/// "Müller" finds "Muller" and "Mueller", and each of these finds "Müller". "obrien" finds "O’Brien".
-class NamePattern {
-public:
-    explicit NamePattern(std::string_view sought) {
-        if (sought.find_first_not_of("0123456789+-()/. ") == std::string_view::npos)
-            phone_ = phone_digits(sought);
-        for (const base::Umlauts umlauts : spellings) {
-            std::vector<std::string> words;
-            boost::split(words, folded(sought, umlauts), [](char c) { return c == ' ' || c == ','; });
-            std::erase(words, "");
-            if (!words.empty()) choices_.insert(std::move(words));
-        }
-    }
-
-    bool matches(const shop::CustomerRow& row) const {
-        if (!row.data || has_only_recipient(row)) return false;
-        constexpr std::size_t phone_digits_min = 4;
-        return matches(row.data->name) || (!row.data->reference.empty() && matches(row.data->reference)) ||
-               (phone_.size() >= phone_digits_min && has_phone(phone_digits(row.data->phone)));
-    }
-
-    bool matches(std::string_view text) const {
-        std::string name = folded(text, spellings[0]);
-        if (!base::is_ascii(text)) name += " " + folded(text, spellings[1]);
-        const auto occurs = [&](const std::string& word) { return name.contains(word); };
-        return std::ranges::any_of(choices_,
-                                   [&](const auto& words) { return std::ranges::all_of(words, occurs); });
-    }
-
-private:
-    static constexpr std::array spellings{base::Umlauts::as_base_letter, base::Umlauts::spelled_out};
-
-    static std::string folded(std::string_view text, base::Umlauts umlauts) {
-        std::string plain = base::fold(text, umlauts);
-        std::erase_if(plain, [](char c) {
-            return c == base::character_boundary || c == '\'' || c == '`' || c == '-' || c == '.';
-        });
-        return plain;
-    }
-
-    /// Without leading zeros, which a country code replaces.
-    static std::string phone_digits(std::string_view text) {
-        std::string digits;
-        for (const char c : text)
-            if (c >= '0' && c <= '9' && (c != '0' || !digits.empty())) digits += c;
-        return digits;
-    }
-
-    /// Either number may have a country code that the other lacks.
-    bool has_phone(const std::string& stored) const {
-        constexpr std::size_t national_digits_min = 7;
-        return stored.contains(phone_) || (stored.size() >= national_digits_min && phone_.ends_with(stored));
-    }
-
-    std::string phone_;
-    std::set<std::vector<std::string>> choices_;
-};
 
 struct OrderOfCustomer {
     shop::EntryNumber placed{}; ///< 0: there is no order
@@ -494,51 +435,23 @@ orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber a
     co_return std::vector(orders.begin(), orders.end());
 }
 
-Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
-                                                      std::vector<shop::OrderNumber> orders,
-                                                      std::string sought, base::TimePoint deadline) {
-    const base::Selection range{shop::OrderState::customer_orders_table,
-                                static_cast<std::int64_t>(std::min(orders.front(), orders.back())) - 1,
-                                orders.size()};
-    CO_TRY(pairs, co_await read_archive(replica, replica.state(), range, deadline));
-    std::multimap<std::int64_t, shop::OrderNumber> by_customer;
-    for (const base::Row& pair : pairs)
-        if (const auto order = static_cast<shop::OrderNumber>(std::get<std::int64_t>(pair[0]));
-            order <= std::max(orders.front(), orders.back()))
-            by_customer.emplace(std::get<std::int64_t>(pair[1]), order);
-    const NamePattern pattern(sought);
-    std::set<shop::OrderNumber> found;
-    const base::Selection sold{shop::OrderState::orders_table, range.after, orders.size()};
-    CO_TRY(sales, co_await read_archive(replica, replica.state(), sold, deadline));
-    for (const base::Row& sale : sales) {
-        // This column has every title as plain text. Only a row that matches it is decoded.
-        constexpr std::size_t lines_column = 4;
-        if (!pattern.matches(std::get<std::string>(sale.at(lines_column)))) continue;
-        if (const shop::Order order = shop::OrderState::order_of(sale); std::ranges::any_of(
-                order.lines, [&](const shop::SoldLine& line) { return pattern.matches(line.title); }))
-            found.insert(order.number);
-    }
-
-    std::vector<StoredCustomer> rows;
-    if (!by_customer.empty()) {
-        base::Selection first_rows = Customers::select_rows(
-            static_cast<std::uint64_t>(by_customer.begin()->first - 1), by_customer.size());
-        std::ranges::unique_copy(by_customer | std::views::keys, std::back_inserter(first_rows.keys));
-        CO_TRY(stored, co_await read_customer_rows(replica, first_rows, deadline));
-        rows = std::move(stored);
-    }
+Call<std::map<std::uint64_t, shop::Customer>>
+read_whole_customers(OrderReplica& replica, std::vector<std::int64_t> ids, base::TimePoint deadline) {
+    std::map<std::uint64_t, shop::Customer> found;
+    if (ids.empty()) co_return found;
+    base::Selection first_rows =
+        Customers::select_rows(static_cast<std::uint64_t>(ids.front() - 1), ids.size());
+    first_rows.keys = std::move(ids);
+    CO_TRY(rows, co_await read_customer_rows(replica, first_rows, deadline));
     for (StoredCustomer& row : rows) {
         if (!row.data && row.customer != 0) { // it was corrected
             CO_TRY(current, co_await read_current_row(replica, row.customer, deadline));
             row = std::move(current);
         }
-        if (!pattern.matches(row)) continue;
-        for (auto [one, end] = by_customer.equal_range(static_cast<std::int64_t>(row.customer)); one != end;
-             ++one)
-            found.insert(one->second);
+        if (has_only_recipient(row)) continue;
+        if (std::optional<shop::Customer>& data = row.data) found.emplace(row.customer, std::move(*data));
     }
-    std::erase_if(orders, [&](shop::OrderNumber order) { return !found.contains(order); });
-    co_return orders;
+    co_return found;
 }
 
 } // namespace bookstore::roles::order

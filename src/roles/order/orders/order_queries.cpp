@@ -9,9 +9,14 @@
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/orders/ledger_cache.hpp"
+#include "roles/order/orders/search_texts.hpp"
 
 namespace bookstore::roles::order {
 namespace {
+
+/// So many bytes in memory count as one order towards ListOrders::searched_max. That bounds a turn of the
+/// loop.
+constexpr std::size_t searched_bytes_like_one_read = 500;
 
 bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted,
                     base::WallTime now) {
@@ -33,8 +38,17 @@ std::optional<OrderIndex> index_for(const ListOrders& wanted) {
 
 class OrderQueries final : public Service {
 public:
-    OrderQueries(const ServiceContext& context, GroupDisk& disk)
-        : context_(context), orders_(context.replica, context.journal), ledger_(context, orders_, disk) {}
+    OrderQueries(const ServiceContext& context, GroupDisk& disk, shop::OrderState& state)
+        : context_(context),
+          state_(state),
+          orders_(context.replica, context.journal),
+          ledger_(context, orders_, disk) {
+        state_.watch_customers([this](std::uint64_t id) {
+            blocks_.drop(id);
+            ++customer_changes_;
+        });
+    }
+    ~OrderQueries() override { state_.watch_customers({}); }
 
     void start() override {
         rpc::Transport& transport = context_.node.transport;
@@ -58,6 +72,11 @@ private:
     Call<Numbers> candidates(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
     /// The candidates for ListOrders::sought. Sets `page.next` if it ends before the last order.
     Call<Numbers> search(ListOrders wanted, OrderList& page, base::TimePoint deadline);
+    /// The recorded orders of a SearchBlock, in rising order.
+    Numbers orders_in_block(std::uint64_t index) const;
+    /// Reads and searches the block of `numbers`, and keeps it for the next search.
+    Call<std::set<shop::OrderNumber>> search_on_disk(Numbers numbers, const NamePattern& pattern,
+                                                     base::TimePoint deadline);
     void add_orders_with_mails(Numbers& numbers, const ListOrders& wanted, std::size_t limit) const;
     Call<Numbers> newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
     /// Nothing when the filters leave the order out.
@@ -65,8 +84,11 @@ private:
                                            base::TimePoint deadline);
 
     ServiceContext context_;
+    shop::OrderState& state_;
     OrderReader orders_;
     LedgerCache ledger_;
+    SearchBlocks blocks_;
+    std::uint64_t customer_changes_ = 0;
 };
 
 Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
@@ -133,10 +155,9 @@ Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::siz
     co_return orders_.numbers(wanted.after, limit, wanted.newest);
 }
 
-/// Names have no index, because an erasure could not remove all its copies from the disk.
+/// Names have no index on the disk, because an erasure could not remove all its copies.
 Call<OrderQueries::Numbers> OrderQueries::search(ListOrders wanted, OrderList& page,
                                                  base::TimePoint deadline) {
-    constexpr std::size_t names_at_once = 250; // the loop serves others while the next ones are read
     Numbers found;
     if (wanted.sought.find_first_of("0123456789") != std::string::npos) {
         const ReadInvoices by_number{
@@ -153,17 +174,70 @@ Call<OrderQueries::Numbers> OrderQueries::search(ListOrders wanted, OrderList& p
     }
     const base::Scheduler& clock = context_.node.scheduler;
     const base::TimePoint stop = clock.now() + (deadline - clock.now()) / 4;
-    for (std::size_t searched = 0;; searched += names_at_once) {
-        const Numbers some = orders_.numbers(wanted.after, names_at_once, wanted.newest);
-        if (some.empty()) co_return found;
+    const NamePattern pattern(wanted.sought);
+    for (std::size_t searched = 0;;) {
+        const Numbers next = orders_.numbers(wanted.after, 1, wanted.newest);
+        if (next.empty()) co_return found;
         if (found.size() >= wanted.limit || searched >= ListOrders::searched_max ||
             (searched > 0 && clock.now() >= stop))
             break;
-        CO_TRY(named, co_await orders_with_name(context_.replica, some, wanted.sought, deadline));
-        found.insert(found.end(), named.begin(), named.end());
-        wanted.after = some.back();
+        const Numbers some = orders_in_block(SearchBlock::index_of(next.front()));
+        std::set<shop::OrderNumber> named;
+        const SearchBlock* block = blocks_.find(SearchBlock::index_of(next.front()));
+        if (block != nullptr && block->order_count() == some.size()) {
+            named = block->find(pattern);
+            searched += 1 + block->bytes() / searched_bytes_like_one_read;
+        } else {
+            CO_TRY(read, co_await search_on_disk(some, pattern, deadline));
+            named = std::move(read);
+            searched += some.size();
+        }
+        if (wanted.newest)
+            found.insert(found.end(), std::make_reverse_iterator(named.lower_bound(wanted.after)),
+                         named.rend());
+        else
+            found.insert(found.end(), named.upper_bound(wanted.after), named.end());
+        wanted.after = wanted.newest ? some.front() : some.back();
     }
     page.next = wanted.after;
+    co_return found;
+}
+
+OrderQueries::Numbers OrderQueries::orders_in_block(std::uint64_t index) const {
+    const shop::OrderNumber before{std::max<std::uint64_t>(index * SearchBlock::orders_max, 1) - 1};
+    Numbers numbers = orders_.numbers(before, SearchBlock::orders_max);
+    std::erase_if(numbers, [&](shop::OrderNumber order) { return SearchBlock::index_of(order) != index; });
+    return numbers;
+}
+
+Call<std::set<shop::OrderNumber>> OrderQueries::search_on_disk(Numbers numbers, const NamePattern& pattern,
+                                                               base::TimePoint deadline) {
+    const std::uint64_t changes_before = customer_changes_;
+    const base::Selection range{shop::OrderState::customer_orders_table,
+                                static_cast<std::int64_t>(numbers.front()) - 1, numbers.size()};
+    CO_TRY(pairs, co_await read_archive(context_.replica, context_.replica.state(), range, deadline));
+    std::multimap<std::int64_t, shop::OrderNumber> by_customer;
+    for (const base::Row& pair : pairs)
+        if (const auto order = static_cast<shop::OrderNumber>(std::get<std::int64_t>(pair[0]));
+            order <= numbers.back())
+            by_customer.emplace(std::get<std::int64_t>(pair[1]), order);
+    std::vector<std::int64_t> ids;
+    std::ranges::unique_copy(by_customer | std::views::keys, std::back_inserter(ids));
+    CO_TRY(customers, co_await read_whole_customers(context_.replica, ids, deadline));
+    const base::Selection sold{shop::OrderState::orders_table, range.after, numbers.size()};
+    CO_TRY(rows, co_await read_archive(context_.replica, context_.replica.state(), sold, deadline));
+
+    SearchBlock block(SearchBlock::index_of(numbers.front()));
+    for (const base::Row& row : rows)
+        if (const shop::Order order = shop::OrderState::order_of(row); order.number <= numbers.back())
+            block.add_order(order);
+    for (const auto& [id, order] : by_customer)
+        if (const auto customer = customers.find(static_cast<std::uint64_t>(id)); customer != customers.end())
+            block.add_customer(order, customer->first, customer->second);
+    block.finish();
+    std::set<shop::OrderNumber> found = block.find(pattern);
+    if (customer_changes_ == changes_before)
+        blocks_.keep(std::move(block)); // else it may have an erased name
     co_return found;
 }
 
@@ -214,8 +288,9 @@ Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, s
 
 } // namespace
 
-std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk) {
-    return std::make_unique<OrderQueries>(context, disk);
+std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk,
+                                            shop::OrderState& state) {
+    return std::make_unique<OrderQueries>(context, disk, state);
 }
 
 } // namespace bookstore::roles::order

@@ -128,8 +128,11 @@ TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api]
     for (int n = 0; n < 4; ++n)
         place("Former");
     shop.restart_all();
+    CHECK(found("former") == "[1,2,3,4]"); // each search leaves the names in memory
     shop.staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
+    CHECK(found("former") == "[2,3,4]");
     shop.staff.remove("/v1/orders/2/customer?keep=invoices&confirm=open-order").expect(204);
+    CHECK(found("former") == "[3,4]");
     shop.staff.patch("/v1/orders/3/customer", R"({"name": "Right"})").expect(200);
     for (int n = 0; n < 2; ++n) {
         CHECK(found("former") == "[4]");
