@@ -1,8 +1,6 @@
 #include "bookstorectl/imports/book_file.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -12,8 +10,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <fcntl.h>
-#include <unistd.h>
 
 #include <bookstore/platform/base/money.hpp>
 #include <bookstore/platform/base/text.hpp>
@@ -93,8 +89,19 @@ shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions op
     }
 }
 
-shop::ByteSource open_input(const std::string& name) {
-    return shop::open_file(name == "-" ? "/dev/stdin" : name);
+shop::ByteSource open_input(const std::string& name, std::uint64_t pipe_mb_max) {
+    shop::ByteSource source = shop::open_file(name == "-" ? "/dev/stdin" : name);
+    if (std::error_code unknown; name != "-" && std::filesystem::is_regular_file(name, unknown))
+        return source;
+    return [source = std::move(source), pipe_mb_max, total = std::uint64_t{0}](char* buffer,
+                                                                               std::size_t size) mutable {
+        const std::size_t bytes = source(buffer, size);
+        total += bytes;
+        if (total > pipe_mb_max << 20)
+            throw shop::CatalogFileError("a pipe may have at most " + std::to_string(pipe_mb_max) +
+                                         " MiB; save it as a file, and name that");
+        return bytes;
+    };
 }
 
 boost::asio::awaitable<void> check_interruption(Context& context) {
@@ -103,71 +110,6 @@ boost::asio::awaitable<void> check_interruption(Context& context) {
     for (int round = 0; round < 3; ++round)
         co_await boost::asio::post(executor, boost::asio::use_awaitable);
     if (context.interruption.happened()) throw CommandFailed("interrupted");
-}
-
-class RepeatableInput::Copy {
-public:
-    Copy() {
-        const char* folder = std::getenv("TMPDIR");
-        folder_ = folder != nullptr && *folder != '\0' ? folder : "/tmp";
-        std::string name = folder_ + "/bookstorectl-XXXXXX";
-        descriptor_ = ::mkostemp(name.data(), O_CLOEXEC);
-        if (descriptor_ < 0) fail();
-        ::unlink(name.c_str());
-    }
-    ~Copy() { ::close(descriptor_); }
-    Copy(const Copy&) = delete;
-    Copy& operator=(const Copy&) = delete;
-
-    void append(std::string_view bytes) {
-        while (!bytes.empty()) {
-            const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
-            if (written < 0) fail();
-            bytes.remove_prefix(static_cast<std::size_t>(written));
-        }
-    }
-
-    std::size_t read(std::size_t offset, char* buffer, std::size_t size) const {
-        const ssize_t bytes = ::pread(descriptor_, buffer, size, static_cast<off_t>(offset));
-        if (bytes < 0) fail();
-        return static_cast<std::size_t>(bytes);
-    }
-
-private:
-    [[noreturn]] void fail() const {
-        const std::string reason = std::generic_category().message(errno);
-        throw shop::CatalogFileError("cannot be copied to " + folder_ + ": " + reason +
-                                     "; name a file instead of a pipe, or another folder in TMPDIR");
-    }
-
-    std::string folder_;
-    int descriptor_ = -1;
-};
-
-RepeatableInput::RepeatableInput(std::string name, std::uint64_t mb_max)
-    : name_(std::move(name)), mb_max_(mb_max) {}
-
-shop::ByteSource RepeatableInput::open() {
-    if (copy_)
-        return [copy = copy_, offset = std::size_t{0}](char* buffer, std::size_t size) mutable {
-            const std::size_t bytes = copy->read(offset, buffer, size);
-            offset += bytes;
-            return bytes;
-        };
-    shop::ByteSource source = open_input(name_);
-    std::error_code unknown;
-    if (name_ != "-" && std::filesystem::is_regular_file(name_, unknown)) return source;
-    copy_ = std::make_shared<Copy>();
-    return [source = std::move(source), copy = copy_, mb_max = mb_max_,
-            copied = std::uint64_t{0}](char* buffer, std::size_t size) mutable {
-        const std::size_t bytes = source(buffer, size);
-        copied += bytes;
-        if (copied > mb_max << 20)
-            throw shop::CatalogFileError("a pipe may have at most " + std::to_string(mb_max) +
-                                         " MiB; save it as a file, and name that");
-        copy->append({buffer, bytes});
-        return bytes;
-    };
 }
 
 boost::asio::awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into) {

@@ -14,24 +14,26 @@ using ImportKind = ImportReport::Kind;
 
 /// The result of reading a file to its end.
 struct FileSurvey {
-    std::uint64_t rows = 0;
+    std::string defaults; ///< JSON
     std::uint64_t highest_id = 0;
     bool counts_shelf = false, has_if_known = false;
 };
 
-awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& report) {
+awaitable<FileSurvey> survey(Context& context, CatalogFile rows, RowSpool& spool, ImportReport& report) {
     Progress progress = progress_of(context);
     FileSurvey found;
-    while (const auto row = rows.next()) {
+    while (auto row = rows.next()) {
         found.highest_id = std::max(found.highest_id, number(row->book.id));
         found.has_if_known = found.has_if_known || row->if_known;
-        if (++found.rows % rows_between_signals != 0) continue;
-        progress.show(context.scheduler.now(), "rows read", found.rows);
+        spool.add(std::move(*row));
+        if (spool.size() % rows_between_signals != 0) continue;
+        progress.show(context.scheduler.now(), "rows read", spool.size());
         co_await check_interruption(context);
     }
     co_await check_interruption(context); // Ctrl-C also ends the writer of a pipe, which cuts the file short
-    if (found.rows == 0) throw CommandFailed("there is no book in it");
+    if (spool.size() == 0) throw CommandFailed("there is no book in it");
     require_answered_lines(context.options, rows);
+    found.defaults = record::to_json(rows.defaults());
     report.notes = rows.notes();
     report.columns = rows.columns();
     report.remarks = rows.remarks();
@@ -58,27 +60,26 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     if (dry)
         report.kind = no_shop.empty() && !options.has("currency") ? ImportKind::preview : ImportKind::check;
 
-    RepeatableInput input(std::move(name));
-    CatalogFile first_reading = open_rows(input.open(), wanted);
-    if (!dry && !no_shop.empty())
-        throw CommandFailed(first_reading.next() ? no_shop : "there is no book in it");
-    const FileSurvey file = co_await survey(context, std::move(first_reading), report);
+    CatalogFile reading = open_rows(open_input(name), wanted);
+    if (!dry && !no_shop.empty()) throw CommandFailed(reading.next() ? no_shop : "there is no book in it");
+    RowSpool rows;
+    const FileSurvey file = co_await survey(context, std::move(reading), rows, report);
     if (!no_shop.empty())
         report.notes.emplace_back(
             "no shop has named its currency, so prices have two decimals; see --currency");
     if (file.has_if_known || (quantities && skips_unknown(options)))
-        co_await importer.leave_out_unknown(open_rows(input.open(), wanted));
+        co_await importer.leave_out_unknown(rows);
     if (!context.json() || quantities)
         (quantities ? context.err : context.out) << report.reading(context.style) << std::flush;
     // A row without an id must not take the id of a later row.
     if (!wanted.first_id && file.highest_id > 0 && file.highest_id < shop::item_number_max / 2)
-        wanted.first_id = file.highest_id + 1;
+        rows.number_from(file.highest_id + 1);
 
     const ImportReport before_preview = report;
-    co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
+    co_await importer.preview(rows, file.defaults, file.counts_shelf);
     if (importer.forget_contested_preview()) {
         report = before_preview;
-        co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
+        co_await importer.preview(rows, file.defaults, file.counts_shelf);
     }
     if (importer.corrects() && report.refused == 0) {
         report = before_preview;
@@ -100,7 +101,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     std::string failure;
     bool is_open = false;
     try {
-        if (!dry) co_await importer.save(open_rows(input.open(), wanted), file.rows);
+        if (!dry) co_await importer.save(rows);
         co_await importer.read_booked();
     } catch (const std::exception& e) {
         failure = e.what();

@@ -18,7 +18,6 @@ namespace {
 
 using boost::asio::awaitable;
 using shop::BookRow;
-using shop::CatalogFile;
 using shop::ImportBooks;
 using ImportKind = ImportReport::Kind;
 
@@ -85,11 +84,12 @@ Importer::Importer(Context& context, ImportReport& report)
       key_(quantities_ && !context.options.has("replaces") ? purchase_key(context) : ""),
       needs_shop_(!purpose_members_.empty()) {}
 
-awaitable<void> Importer::leave_out_unknown(CatalogFile rows) {
+awaitable<void> Importer::leave_out_unknown(const RowSpool& rows) {
     constexpr std::size_t batch_rows = 50;
     const bool takes_all = skips_unknown(context_.options);
     std::vector<BookRow> batch;
-    while (auto row = rows.next()) {
+    const RowSource next = rows.rows();
+    while (auto row = next()) {
         const bool may_be_left_out = row->if_known || (takes_all && !row->left_out && row->problems.empty());
         if (row->number % rows_between_signals == 0) co_await check_interruption(context_);
         if (may_be_left_out && !chosen_.contains(row->line)) batch.push_back(std::move(*row));
@@ -100,7 +100,7 @@ awaitable<void> Importer::leave_out_unknown(CatalogFile rows) {
         if (unknown_lines_.contains(remark.line)) remark.outcome = "left-out";
 }
 
-awaitable<void> Importer::preview(CatalogFile rows, std::uint64_t total, bool counted) {
+awaitable<void> Importer::preview(const RowSpool& rows, std::string defaults, bool counted) {
     counted_ = counted && (report_.purpose == shop::Purpose::count || context_.options.has("update-stock") ||
                            context_.options.has("fields"));
     if (context_.options.has("replaces")) {
@@ -109,10 +109,10 @@ awaitable<void> Importer::preview(CatalogFile rows, std::uint64_t total, bool co
         purpose_members_ += R"(,"replaces":)" + decimal(replaced_.id) + R"(,"replaced_entries":)" +
                             std::to_string(replaced_.entries);
     }
-    opening_ = R"({"defaults":)" + record::to_json(rows.defaults()) + R"(,"update":)" +
+    opening_ = R"({"defaults":)" + defaults + R"(,"update":)" +
                record::to_json(takes_values(context_.options)) + R"(,"update_stock":)" +
                record::to_json(context_.options.has("update-stock")) + purpose_members_ + R"(,"books":[)";
-    co_await run(rows, total);
+    co_await run(rows);
 }
 
 bool Importer::forget_contested_preview() {
@@ -175,7 +175,7 @@ void Importer::warn_of_undone_delivery() const {
                   "book it with --replaces=" + decimal(last->original()));
 }
 
-awaitable<void> Importer::save(CatalogFile rows, std::uint64_t total) {
+awaitable<void> Importer::save(const RowSpool& rows) {
     if (plan_.empty()) co_return;
     std::ranges::sort(plan_, {}, &Planned::number);
     saving_ = true;
@@ -188,8 +188,7 @@ awaitable<void> Importer::save(CatalogFile rows, std::uint64_t total) {
     report_.put_aside.clear();
     report_.taken.clear();
     if (corrects()) co_return co_await send_differences();
-    co_await run(rows, total);
-    if (!plan_.empty()) throw CommandFailed(changed_file);
+    co_await run(rows);
 }
 
 std::string Importer::remedy(bool is_open) const {
@@ -260,11 +259,13 @@ awaitable<void> Importer::send_differences() {
     co_await flush();
 }
 
-awaitable<void> Importer::run(CatalogFile& rows, std::uint64_t total) {
+awaitable<void> Importer::run(const RowSpool& rows) {
+    const std::uint64_t total = rows.size();
+    const RowSource next = rows.rows();
     Progress progress = progress_of(context_);
     report_.answered = std::min(skip_, total);
     std::map<ItemId, std::vector<Waiting>> groups;
-    while (auto row = rows.next()) {
+    while (auto row = next()) {
         const std::uint64_t number = row->number;
         auto wanted = saving_ ? select_planned(std::move(*row)) : select_valid(std::move(*row));
         if (wanted && groups_rows_ && (!saving_ || quantities_) && sharing_rows_.contains(number))
@@ -295,7 +296,6 @@ std::optional<Importer::Waiting> Importer::select_valid(BookRow row) {
 std::optional<Importer::Waiting> Importer::select_planned(BookRow row) {
     if (plan_.empty() || plan_.front().number != row.number) return std::nullopt;
     Waiting one = waiting_for(std::move(row));
-    if (std::hash<std::string>()(one.json) != plan_.front().hash) throw CommandFailed(changed_file);
     // Deliveries and counts omit the match: a retry must send the same batch, even once its new books exist.
     if (!quantities_) one.match = plan_.front().item;
     plan_.pop_front();
@@ -458,7 +458,7 @@ awaitable<void> Importer::count(const Waiting& one, shop::ImportResult result) {
         co_return;
     }
     if (!saving_ && (taken || result.result == is::added || quantities_))
-        plan_.push_back({row.number, std::hash<std::string>()(one.json), result.item});
+        plan_.push_back({row.number, result.item});
     if (!saving_) report_.note_surprises(row, result);
     if (result.reason == "unknown" && !quantities_) {
         ++report_.unknown;

@@ -11,6 +11,7 @@
 
 #include "bookstorectl/books/books.hpp"
 #include "bookstorectl/imports/import_report.hpp"
+#include "bookstorectl/imports/row_spool.hpp"
 
 namespace bookstore::ctl {
 
@@ -31,14 +32,14 @@ public:
     /// Throws UsageError.
     Importer(Context& context, ImportReport& report);
 
-    // `total`: the number of rows. Both functions count refused rows and go on. They throw CommandFailed and
+    // The functions count refused rows and go on. They throw CommandFailed and
     // CatalogFileError for problems that every row would have.
 
     /// Before the preview: leaves out each row with BookRow::if_known whose book the shop does not have.
-    boost::asio::awaitable<void> leave_out_unknown(shop::CatalogFile rows);
+    boost::asio::awaitable<void> leave_out_unknown(const RowSpool& rows);
 
-    /// `counted`: see ImportBooks.
-    boost::asio::awaitable<void> preview(shop::CatalogFile rows, std::uint64_t total, bool counted);
+    /// `defaults`, which is JSON, and `counted`: see ImportBooks.
+    boost::asio::awaitable<void> preview(const RowSpool& rows, std::string defaults, bool counted);
 
     /// True if rows of different batches have found the same book. The preview then has to be repeated with a
     /// new report. It sends these rows together, so that the shop decides between them.
@@ -59,8 +60,8 @@ public:
     /// Warns if the last delivery was undone but has sold or shipped copies, which this one may book again.
     void warn_of_undone_delivery() const;
 
-    /// Saves the rows that the preview has planned. `rows` must be the previewed file, opened again.
-    boost::asio::awaitable<void> save(shop::CatalogFile rows, std::uint64_t total);
+    /// Saves the rows that the preview has planned.
+    boost::asio::awaitable<void> save(const RowSpool& rows);
 
     /// Returns advice for after a failed save(). `is_open`: the outcome of the last batch is unknown.
     std::string remedy(bool is_open) const;
@@ -69,7 +70,6 @@ public:
     boost::asio::awaitable<void> read_booked();
 
 private:
-    static constexpr const char* changed_file = "the file has changed during the import";
     static constexpr std::size_t match_bytes_max = 40,
                                  closing_bytes_max =
                                      100 + 11 * shop::ImportBooks::checksums_max; ///< in a request
@@ -84,7 +84,6 @@ private:
     /// A row that changes something.
     struct Planned {
         std::uint64_t number = 0;
-        std::size_t hash = 0; ///< of the row's JSON, to detect a changed file
         ItemId item{};
     };
 
@@ -93,7 +92,7 @@ private:
     /// Finds out which books of `batch` the shop has, by previewing the rows as a price list.
     boost::asio::awaitable<void> look_up(std::vector<shop::BookRow> batch);
     boost::asio::awaitable<void> send_differences();
-    boost::asio::awaitable<void> run(shop::CatalogFile& rows, std::uint64_t total);
+    boost::asio::awaitable<void> run(const RowSpool& rows);
     std::optional<Waiting> select_valid(shop::BookRow row);
     std::optional<Waiting> select_planned(shop::BookRow row);
     Waiting waiting_for(shop::BookRow row) const;

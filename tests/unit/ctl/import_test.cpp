@@ -10,6 +10,7 @@
 
 #include "bookstorectl/books/books.hpp"
 #include "bookstorectl/imports/book_file.hpp"
+#include "bookstorectl/imports/row_spool.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 namespace import_test {
@@ -182,14 +183,14 @@ TEST_CASE("up to 1,000 rows that share a book are previewed together", "[ctl][im
     CHECK(books_in(shop.requests().back()).size() == 1'000);
 }
 
-TEST_CASE("a file that changes after its preview is not imported", "[ctl][import]") {
+TEST_CASE("a file that changes after its preview is imported as it was previewed", "[ctl][import]") {
     const ctl::TempFile file(".csv", rows_titled(2));
     ctl::FakeShop shop([&](const http::Request& request) {
         std::ofstream(file.path()) << rows_titled(2, "other");
         return results_by_title()(request);
     });
-    CHECK_THAT(ctl::at(shop.address(), {"import", file.path()}).err, Contains("has changed"));
-    CHECK(saved_by(shop).empty());
+    CHECK(ctl::at(shop.address(), {"import", file.path()}).status == 0);
+    CHECK(books_in(saved_by(shop).at(0)) == books_in(shop.requests().front()));
 }
 
 TEST_CASE("a file that cannot be read to its end imports nothing", "[ctl][import]") {
@@ -232,15 +233,35 @@ TEST_CASE("a dry run lists what is wrong, also without the credential", "[ctl][i
     CHECK(ran.status == 1);
 }
 
-TEST_CASE("a stream is copied for its second reading, up to a limit", "[ctl][import]") {
-    std::string first(1 << 20, 'a'), second(2 << 20, 'b');
-    ctl::RepeatableInput input("/dev/urandom", 1);
-    const shop::ByteSource stream = input.open();
-    for (std::size_t at = 0; at < first.size();)
-        at += stream(first.data() + at, first.size() - at);
-    CHECK_THROWS_WITH(stream(second.data(), 1), Contains("at most 1 MiB"));
-    second.resize(input.open()(second.data(), second.size()));
-    CHECK((first == second));
+TEST_CASE("a stream is read up to a limit", "[ctl][import]") {
+    std::string bytes(1 << 20, 'a');
+    const shop::ByteSource stream = ctl::open_input("/dev/urandom", 1);
+    for (std::size_t at = 0; at < bytes.size();)
+        at += stream(bytes.data() + at, bytes.size() - at);
+    CHECK_THROWS_WITH(stream(bytes.data(), 1), Contains("at most 1 MiB"));
+}
+
+TEST_CASE("the spool repeats its rows, and numbers those without an id", "[ctl][import]") {
+    ctl::RowSpool spool(GENERATE(1U, 100U, 1U << 20));
+    for (std::uint64_t line = 1; line <= 9; ++line) {
+        shop::BookRow row;
+        row.line = line;
+        row.book.title = std::string(line * 7, 't');
+        row.book.id = shop::ItemId{line == 2 ? 50U : 0U};
+        if (line == 3 || line == 4) row.problems = {{line, line == 3 ? "id" : "authors", "is wrong"}};
+        row.book.authors.resize(line == 4 ? 101 : 1, "Homer");
+        spool.add(row);
+    }
+    spool.number_from(51);
+    for (int reading = 0; reading < 2; ++reading) {
+        std::vector<std::uint64_t> ids;
+        const ctl::RowSource next = spool.rows();
+        while (const auto row = next()) {
+            ids.push_back(number(row->book.id));
+            CHECK(row->book.title.size() == 7 * ids.size());
+        }
+        CHECK(ids == std::vector<std::uint64_t>{51, 50, 0, 52, 53, 54, 55, 56, 57});
+    }
 }
 
 TEST_CASE("progress is a line now and then, or a bar on a terminal", "[ctl][import]") {

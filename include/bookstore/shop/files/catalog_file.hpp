@@ -160,6 +160,11 @@ struct RowProblem {
     std::string reason;     ///< a sentence that names the field
     std::string code{};     ///< the kind of reason, for pages that translate it
     std::string value{};    ///< the beginning of the cell
+
+    static constexpr auto fields() {
+        using P = RowProblem;
+        return record::list(&P::line, &P::field, &P::reason, &P::code, &P::value);
+    }
 };
 
 /// "line 3: cost must be ..."
@@ -186,6 +191,13 @@ struct BookRow {
     /// The row and its problems count only if the shop has its book. It lacks a code among rows with ISBNs,
     /// or it has an unreadable price in a price list.
     bool if_known = false;
+
+    static constexpr auto fields() {
+        using R = BookRow;
+        return record::list(&R::number, &R::line, &R::book, &R::problems, &R::members, &R::form,
+                            &R::purchase_discount, &R::purchase_total, &R::former_sku, &R::keeps_cost,
+                            &R::exported, &R::left_out, &R::if_known);
+    }
 };
 
 /// The sum that the row's copies have cost. Nothing if it has only a discount, or no purchase price.
