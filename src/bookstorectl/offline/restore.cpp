@@ -57,8 +57,8 @@ storage::StateStore::Position write_state(const std::filesystem::path& folder, B
     if (restored.set.empty()) {
         backup.complete_orders(store_orders);
     } else {
-        const auto replayed =
-            backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage, store_orders, target.until);
+        const auto replayed = backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage,
+                                                   store_orders, target.until);
         restored.last_change = replayed.end.at;
         restored.loss = replayed.end.torn_bytes > 0 ? describe_torn_end(replayed.end) : replayed.damage;
         if (is_order) {
@@ -96,7 +96,8 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
                         const RestoreTarget& target) {
     const std::vector<BackupSet> sets = find_sets(choose_backup(file, target.until));
     const std::filesystem::path base_file = sets.empty() ? file : sets.back().backup();
-    BackupReader backup(base_file, target.is_checked ? BackupReader::Check::none : BackupReader::Check::checksums);
+    BackupReader backup(base_file,
+                        target.is_checked ? BackupReader::Check::none : BackupReader::Check::checksums);
     if (const auto id = shop_id_of_backup(base_file); id != 0 && target.shop_id != 0 && id != target.shop_id)
         throw std::runtime_error(file.string() + ": is a backup of another shop (" + base::hex(id) +
                                  ") than the one that runs (" + base::hex(target.shop_id) +

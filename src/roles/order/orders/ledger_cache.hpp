@@ -10,7 +10,8 @@
 namespace bookstore::roles::order {
 
 /// The store catches up before each answer. In a shop with checkouts it also follows in the background, at a
-/// limited rate while the shop sells. Thread: the loop. References outlive this, and this its executor's handlers.
+/// limited rate while the shop sells. Thread: the loop. References outlive this, and this its executor's
+/// handlers.
 class LedgerCache {
 public:
     LedgerCache(const ServiceContext& context, OrderReader& orders, GroupDisk& disk);
