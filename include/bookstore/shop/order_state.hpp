@@ -113,8 +113,8 @@ public:
     /// The customers of the open orders, sorted.
     std::vector<std::uint64_t> open_customers() const;
 
-    /// `watcher` gets the id of each customer who is corrected or erased, and 0 from clear(). It replaces the
-    /// one before.
+    /// `watcher` gets the id of each customer who is corrected or erased, and 0 from clear(). Replaces the
+    /// previous watcher.
     void watch_customers(std::function<void(std::uint64_t id)> watcher) { watcher_ = std::move(watcher); }
 
     /// Rows of `journal`: of one order, unless that is 0.

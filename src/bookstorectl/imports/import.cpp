@@ -22,10 +22,10 @@ struct FileSurvey {
 awaitable<FileSurvey> survey(Context& context, CatalogFile rows, RowSpool& spool, ImportReport& report) {
     Progress progress = progress_of(context);
     FileSurvey found;
-    while (auto row = rows.next()) {
+    while (const auto row = rows.next()) {
         found.highest_id = std::max(found.highest_id, number(row->book.id));
         found.has_if_known = found.has_if_known || row->if_known;
-        spool.add(std::move(*row));
+        spool.add(*row);
         if (spool.size() % rows_between_signals != 0) continue;
         progress.show(context.scheduler.now(), "rows read", spool.size());
         co_await check_interruption(context);

@@ -32,7 +32,7 @@ public:
     /// Throws UsageError.
     Importer(Context& context, ImportReport& report);
 
-    // The functions count refused rows and go on. They throw CommandFailed and
+    // preview() and save() count refused rows and go on. They throw CommandFailed and
     // CatalogFileError for problems that every row would have.
 
     /// Before the preview: leaves out each row with BookRow::if_known whose book the shop does not have.

@@ -1,6 +1,5 @@
 #include "bookstorectl/imports/row_spool.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <system_error>
 
@@ -9,8 +8,7 @@
 
 namespace bookstore::ctl {
 
-void RowSpool::add(shop::BookRow row) {
-    if (!row.problems.empty()) row.book.authors.clear(); // they may be more than the decoder takes
+void RowSpool::add(const shop::BookRow& row) {
     base::ByteWriter out;
     out.string(record::encode(row));
     piece_ += out.view();
@@ -34,28 +32,23 @@ void RowSpool::store_piece() {
 }
 
 RowSource RowSpool::rows() const {
-    return
-        [this, piece = std::string(), at = std::size_t{0}, pieces = std::size_t{0}, offset = std::uint64_t{0},
-         left = size_, next_id = first_id_]() mutable -> std::optional<shop::BookRow> {
-            if (left == 0) return std::nullopt;
-            --left;
-            if (at == piece.size()) {
-                piece = file_ && pieces < stored_.size() ? file_->read_at(offset, stored_[pieces++]) : piece_;
-                offset += piece.size();
-                at = 0;
-            }
-            base::ByteReader in(std::string_view(piece).substr(at));
-            shop::BookRow row;
-            if (!record::Decoder().decode(in.string(), row))
-                throw shop::CatalogFileError("the temporary copy of its rows is damaged");
-            at = piece.size() - in.remaining();
-            // Rows with problems also use up an id, so that later books keep theirs when the file is
-            // corrected.
-            if (next_id != 0 && row.book.id == shop::ItemId{} &&
-                !std::ranges::contains(row.problems, "id", &shop::RowProblem::field))
-                row.book.id = shop::ItemId{next_id++};
-            return row;
-        };
+    return [this, piece = std::string(), at = std::size_t{0}, pieces = std::size_t{0},
+            offset = std::uint64_t{0}, left = size_]() mutable -> std::optional<shop::BookRow> {
+        if (left == 0) return std::nullopt;
+        --left;
+        if (at == piece.size()) {
+            piece = file_ && pieces < stored_.size() ? file_->read_at(offset, stored_[pieces++]) : piece_;
+            offset += piece.size();
+            at = 0;
+        }
+        base::ByteReader in(std::string_view(piece).substr(at));
+        shop::BookRow row;
+        if (!record::Decoder().decode(in.string(), row))
+            throw shop::CatalogFileError("the temporary copy of its rows is damaged");
+        at = piece.size() - in.remaining();
+        if (first_id_ != 0 && row.without_id != 0) row.book.id = shop::ItemId{first_id_ + row.without_id - 1};
+        return row;
+    };
 }
 
 } // namespace bookstore::ctl

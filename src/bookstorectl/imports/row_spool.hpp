@@ -19,10 +19,10 @@ using RowSource = std::function<std::optional<shop::BookRow>()>;
 /// CatalogFileError.
 class RowSpool {
 public:
-    /// `piece_bytes`: so many stay in memory.
+    /// `piece_bytes`: the most bytes that it keeps in memory.
     explicit RowSpool(std::size_t piece_bytes = 4u << 20) : piece_bytes_(piece_bytes) {}
 
-    void add(shop::BookRow row);
+    void add(const shop::BookRow& row);
     std::uint64_t size() const { return size_; }
     /// Rows without an id get one from now on, beginning here.
     void number_from(std::uint64_t first_id) { first_id_ = first_id; }

@@ -121,8 +121,19 @@ std::uint64_t row_count(Database& database, const std::string& table) {
     return static_cast<std::uint64_t>(database.integer("count " + table, "SELECT count(*) FROM " + table));
 }
 
+/// Converts each value as storage::read_row() does. A flipped bit can change the stored type of a value
+/// without changing its checksum.
+std::string converted_columns(const base::Table& table) {
+    constexpr std::array casts{", 0) AS INTEGER)", ", '') AS TEXT)", ", x'') AS BLOB)"};
+    std::string list;
+    for (const base::Column& column : table.columns)
+        list += (list.empty() ? "CAST(coalesce(" : ", CAST(coalesce(") + quoted(column.name) +
+                casts.at(static_cast<std::size_t>(column.type));
+    return list + (table.archived ? ", CAST(checksum AS INTEGER)" : "");
+}
+
 /// Creates the tables of `group` in `into`, which is open as `file`, and fills them from the file `source`.
-/// An unfinished file is worthless, so no transaction can be rolled back.
+/// An unfinished file is worthless, so no transaction needs to be rolled back.
 void copy_tables(const std::string& group, const std::string& source, Database& into, storage::File& file) {
     into.execute("copy", "PRAGMA journal_mode = OFF");
     into.execute("copy",
@@ -133,10 +144,10 @@ void copy_tables(const std::string& group, const std::string& source, Database& 
         const base::Table table = storage::as_stored(into, known, "source");
         if (table.columns.empty()) continue;
         into.execute("copy", storage::create_table_sql(table));
-        // With named columns, SQLite builds the indexes anew. No checksum covers those of the source.
+        // SQLite builds the indexes anew. No checksum covers those of the source.
         Statement insert(into, "copy",
-                         "INSERT INTO main." + quoted(table.name) + ' ' +
-                             storage::select_sql(table, "source"));
+                         "INSERT INTO main." + quoted(table.name) + " SELECT " + converted_columns(table) +
+                             " FROM source." + quoted(table.name));
         insert.run_while([&] {
             file.sync_stepwise();
             return true;
@@ -219,10 +230,12 @@ void BackupWriter::append(std::string_view group, std::string_view bytes) {
     file.sync_stepwise();
 }
 
-BackupContents BackupWriter::finish(const BackupSummary& summary, const std::string& description) {
+BackupContents BackupWriter::finish(const BackupSummary& summary, const std::string& description,
+                                    bool decodes_rows) {
     impl_->join(summary, description);
     impl_->order.sync();
-    auto contents = read_backup(impl_->order.path(), BackupReader::Check::checksums);
+    auto contents = read_backup(impl_->order.path(),
+                                decodes_rows ? BackupReader::Check::rows : BackupReader::Check::checksums);
     rename_unless_taken(impl_->order.path(), impl_->path);
     return contents;
 }

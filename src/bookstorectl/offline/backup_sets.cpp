@@ -75,7 +75,7 @@ BackupReader::Replayed end_of_set(const BackupSet& set) {
 
 void mark_sets_ahead_of(const BackupSet& newer, const std::vector<BackupSet>& sets) {
     const BackupReader::Replayed now = end_of_set(newer), last = end_of_set(sets.back());
-    // A restore begins a new lineage, and counts the customers' changes anew.
+    // A restore begins a new lineage, whose changes of customers are other ones.
     const auto has_all = [&](shop::Cursor cursor, std::uint64_t lineage, std::uint64_t customer_changes) {
         return (now.cursor == cursor || has_entry(newer.backup(), cursor)) &&
                (now.end.point.lineage != lineage || now.customer_changes >= customer_changes);

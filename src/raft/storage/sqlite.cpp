@@ -44,8 +44,8 @@ Database::Database(std::string path, Access access) : path_(std::move(path)) {
     const int use =
         access == Access::write ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY;
     const bool immutable = access == Access::immutable;
-    const bool is_uri =
-        immutable || path_.starts_with('/'); // attach() needs the flag, which leaves such a path alone
+    // ATTACH needs URIs enabled. An absolute path is never read as one.
+    const bool is_uri = immutable || path_.starts_with('/');
     const std::string name = immutable ? immutable_uri(path_) : path_;
     const int code = sqlite3_open_v2(
         name.c_str(), &handle,

@@ -387,7 +387,7 @@ private:
     files::RawBooks books_;
     std::deque<files::RawBook> sampled_;
     boost::icl::interval_set<std::uint64_t> ids_;
-    std::uint64_t highest_id_ = 0, rows_ = 0, unreadable_rows_ = 0;
+    std::uint64_t highest_id_ = 0, rows_ = 0, unreadable_rows_ = 0, rows_without_id_ = 0;
     bool has_number_ = false; ///< a row so far has had its price or quantity, or a problem
 };
 
@@ -488,7 +488,11 @@ void CatalogFile::Reader::give_id(const files::RawBook& raw, BookRow& row) {
     };
     std::uint64_t given = number(row.book.id);
     if (given == 0) {
-        if (raw.has("id") || !options_.first_id) return;
+        if (raw.has("id")) return;
+        if (!options_.first_id) {
+            row.without_id = ++rows_without_id_;
+            return;
+        }
         if (highest_id_ == item_number_max)
             return refuse("out-of-range", "there is no id left for this book");
         given = highest_id_ + 1;

@@ -248,8 +248,8 @@ TEST_CASE("the spool repeats its rows, and numbers those without an id", "[ctl][
         row.line = line;
         row.book.title = std::string(line * 7, 't');
         row.book.id = shop::ItemId{line == 2 ? 50U : 0U};
-        if (line == 3 || line == 4) row.problems = {{line, line == 3 ? "id" : "authors", "is wrong"}};
-        row.book.authors.resize(line == 4 ? 101 : 1, "Homer");
+        row.without_id = line == 1 ? 1 : line > 3 ? line - 2 : 0;
+        if (line == 3) row.problems = {{line, "id", "is wrong"}};
         spool.add(row);
     }
     spool.number_from(51);

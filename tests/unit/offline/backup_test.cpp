@@ -255,6 +255,27 @@ TEST_CASE("the refusal of a changed row names the backup", "[offline][backup]") 
     CHECK_THROWS_WITH(verify_backup(file), Catch::Contains("shop.backup: "));
 }
 
+TEST_CASE("a value whose stored type has changed is restored as it was checked", "[offline][restore]") {
+    const TemporaryFolder folder;
+    const auto file = folder.path() / "shop.backup";
+    SavedShop().write(file);
+    storage::test::Shell(file).run(
+        "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, ') STRICT', ')')");
+    storage::test::Shell(file).run("UPDATE books SET title = CAST(title AS BLOB)");
+    restore_backup(file, folder.path() / "c", {"catalog", 0, 1});
+    CHECK(query(folder.path() / "c/catalog", "SELECT title, typeof(title) FROM books") == "A title|text\n");
+}
+
+TEST_CASE("the second group of a checked backup has the same digest", "[offline][restore]") {
+    const TemporaryFolder folder;
+    const auto file = folder.path() / "shop.backup";
+    SavedShop().write(file);
+    RestoreTarget target{"order", 0, 1};
+    const auto digest = restore_backup(file, folder.path() / "first", target).digest;
+    target.is_checked = true;
+    CHECK(restore_backup(file, folder.path() / "second", target).digest == digest);
+}
+
 TEST_CASE("a flipped bit in a backup is found or changes nothing that is restored",
           "[offline][backup][heavy]") {
     const TemporaryFolder folder;

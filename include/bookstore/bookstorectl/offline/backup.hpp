@@ -50,7 +50,9 @@ public:
     /// Appends to the snapshot of `group`, "order" or "catalog".
     void append(std::string_view group, std::string_view bytes);
     /// Joins both snapshots, compares every row with its checksum, and gives the file its name, durably.
-    BackupContents finish(const BackupSummary& summary, const std::string& description = {});
+    /// `decodes_rows`: as verify_backup(), for rows that no replica has written.
+    BackupContents finish(const BackupSummary& summary, const std::string& description = {},
+                          bool decodes_rows = false);
 
 private:
     struct Impl;

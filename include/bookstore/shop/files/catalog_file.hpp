@@ -191,12 +191,13 @@ struct BookRow {
     /// The row and its problems count only if the shop has its book. It lacks a code among rows with ISBNs,
     /// or it has an unreadable price in a price list.
     bool if_known = false;
+    std::uint64_t without_id = 0; ///< its place among the rows that have got no id, from 1; else 0
 
     static constexpr auto fields() {
         using R = BookRow;
         return record::list(&R::number, &R::line, &R::book, &R::problems, &R::members, &R::form,
                             &R::purchase_discount, &R::purchase_total, &R::former_sku, &R::keeps_cost,
-                            &R::exported, &R::left_out, &R::if_known);
+                            &R::exported, &R::left_out, &R::if_known, &R::without_id);
     }
 };
 

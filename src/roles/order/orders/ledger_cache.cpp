@@ -201,8 +201,9 @@ Call<void> LedgerCache::catch_up() {
         const bool sells = std::exchange(seen, now) != now;
         const bool was_full = number(stored_.cursor.number) + 1 >= number(began_at) + ledger_rows_at_once;
         base::Scheduler& clock = context_.node.scheduler;
-        if (sells && was_full && !is_awaited_)
-            co_await net::sleep_until(clock, clock.now() + ledger_busy_pause);
+        const base::TimePoint until = clock.now() + ledger_busy_pause;
+        while (sells && was_full && stored_ != target && !is_awaited_ && clock.now() < until)
+            co_await net::sleep_until(clock, clock.now() + ledger_busy_pause / 10);
     }
     co_return step;
 }

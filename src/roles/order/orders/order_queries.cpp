@@ -14,8 +14,7 @@
 namespace bookstore::roles::order {
 namespace {
 
-/// So many bytes in memory count as one order towards ListOrders::searched_max. That bounds a turn of the
-/// loop.
+/// Searching this many bytes in memory counts as reading one order. This limits a turn of the loop.
 constexpr std::size_t searched_bytes_like_one_read = 500;
 
 bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted,
@@ -231,13 +230,14 @@ Call<std::set<shop::OrderNumber>> OrderQueries::search_on_disk(Numbers numbers, 
     for (const base::Row& row : rows)
         if (const shop::Order order = shop::OrderState::order_of(row); order.number <= numbers.back())
             block.add_order(order);
-    for (const auto& [id, order] : by_customer)
-        if (const auto customer = customers.find(static_cast<std::uint64_t>(id)); customer != customers.end())
-            block.add_customer(order, customer->first, customer->second);
+    for (const auto& [key, order] : by_customer) { // an erased customer may get a name again
+        const auto id = static_cast<std::uint64_t>(key);
+        block.add_customer(order, id, customers[id]);
+    }
     block.finish();
     std::set<shop::OrderNumber> found = block.find(pattern);
-    if (customer_changes_ == changes_before)
-        blocks_.keep(std::move(block)); // else it may have an erased name
+    // A block that was read during a change may hold an erased name.
+    if (customer_changes_ == changes_before) blocks_.keep(std::move(block));
     co_return found;
 }
 

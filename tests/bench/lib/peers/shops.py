@@ -57,7 +57,7 @@ class Bookstored2(Bookstored):
 class BookstoredCheckouts(Bookstored):
     """Each checkout has a new customer, who pays later. All come from one client, so the limits for strangers are off."""
     name = 'checkouts at bookstored, 3 catalogs, 3 orders'
-    late_work_s = 10.5      # the order servers write ledger.db after five quiet seconds
+    late_work_s = 10.5      # the order servers complete ledger.db after the rush
     settings = ('[checkout]\npayment = later\ndelivery = post 3.90 DE\ntax = books 7\nseller = The Bench Bookshop\n'
                 'unpaid-per-client-max = 0\nunpaid-max = 0\n')
     request = ('POST /v1/checkouts HTTP/1.1\r\nHost: b\r\nIdempotency-Key: %K%K\r\nContent-Type: application/json\r\n'

@@ -141,6 +141,14 @@ TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api]
     }
 }
 
+TEST_CASE_METHOD(NamedOrders, "a name that is entered after an erasure is found", "[api][customers]") {
+    place("Former");
+    shop.staff.remove("/v1/orders/1/customer?keep=invoices&confirm=open-order").expect(204);
+    CHECK(found("right") == "[]");
+    shop.staff.patch("/v1/orders/1/customer", R"({"name": "Right"})").expect(200);
+    CHECK(found("right") == "[1]");
+}
+
 TEST_CASE_METHOD(NamedOrders, "an erasure that is not on the disk yet hides no later name",
                  "[api][customers]") {
     place("Former");

@@ -8,8 +8,8 @@ namespace bookstore::roles::order::search_texts_test {
 SearchBlock block_at(std::uint64_t index) {
     SearchBlock block(index);
     const std::uint64_t first = index * SearchBlock::orders_max;
-    block.add_customer(shop::OrderNumber{first + 1}, 10 * index + 1, {"Anna Berg"});
-    block.add_customer(shop::OrderNumber{first + 255}, 10 * index + 2, {"Mann Bergmann"});
+    block.add_customer(shop::OrderNumber{first + 1}, 10 * index + 1, {"Anna Berg", ""});
+    block.add_customer(shop::OrderNumber{first + 255}, 10 * index + 2, {"Mann Bergmann", ""});
     block.finish();
     return block;
 }
