@@ -9,6 +9,7 @@ import zlib
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from everything.history import BATCH, Failed, History, isbn_of
@@ -251,7 +252,17 @@ def sqlite_copy(h: History) -> Work:
 
 
 def sqlite_import(h: History) -> Work:
-    return functools.partial(h.sqlite, h.path(), f'.import --csv {h.book_file(h.books // 2)} books')
+    """With the catalog's indexes, and one for the words of its search."""
+    indexes = (f'CREATE INDEX by_{column} ON books({column})' for column in ('isbn', 'title', 'topic'))
+    words = 'CREATE VIRTUAL TABLE words USING fts5(isbn, title, publisher, content=books)'
+    return functools.partial(h.sqlite, h.path(), f'.import --csv {h.book_file(h.books // 2)} books', *indexes, words,
+                             "INSERT INTO words(words) VALUES('rebuild')")
+
+
+def card_file(h: History) -> Path:
+    file = h.path('.csv')
+    file.write_text('code,balance\n' + ''.join(f'{h.code()},25.00\n' for _ in range(h.books * 9 // 10)))
+    return file
 
 
 def restore(h: History) -> Work:
@@ -412,6 +423,8 @@ HARD_CASES = [
     Row('needs=overdue with up to 11,000 unpaid orders', overdue_among_unpaid, once=True),
     Row('reorder with up to 50,100 titles sold', reorder_after_all_titles, once=True),
     command('import X', lambda h: h.book_file(h.books // 2), sqlite_import, once=True),
+    command('gift-cards import X', card_file, once=True),
+    Row('bookstorectl gift-cards, with nine cards for ten books', command('gift-cards').prepare),
 ]
 
 ROWS = [*ROUTES, *COMMANDS, *PAGES, *LARGEST, *HARD_CASES]

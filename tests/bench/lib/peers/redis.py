@@ -1,7 +1,7 @@
 """Redis: one script call per purchase, with every write of its log synced."""
 import subprocess
 
-from .base import Peer, need
+from .base import LeftOut, Peer, need
 
 STOCK = 1_000_000_000
 
@@ -16,6 +16,7 @@ return number"""
 class Redis(Peer):
     name, durable = 'Redis, AOF always', '1'
     replicas = 0
+    wait = ''       # the command after each purchase
 
     def start(self):
         need('redis-server', 'redis-cli')
@@ -45,10 +46,20 @@ class Redis(Peer):
     def run(self, clients, items, seconds, warm_up):
         # An inline command: lengths need not be told.
         buy = f'EVALSHA {self.script} 2 stock:%I order:%K\r\n'
-        wait = 'WAIT 1 0\r\n' if self.replicas else ''
-        return self.load(self.port, clients, seconds, warm_up, items, buy + wait, 'resp', 2 if self.replicas else 1)
+        return self.load(self.port, clients, seconds, warm_up, items, buy + self.wait, 'resp', 2 if self.wait else 1)
 
 
 class RedisWait(Redis):
     name, durable = 'Redis, AOF always, 2 replicas, WAIT 1', '1, and 1 in memory'
     replicas = 2
+    wait = 'WAIT 1 0\r\n'
+
+
+class RedisWaitAof(RedisWait):
+    name, durable = 'Redis, AOF always, 2 replicas, WAITAOF 1 1', '2'
+    wait = 'WAITAOF 1 1 0\r\n'
+
+    def start(self):
+        super().start()
+        if self.ask('waitaof', 0, 0, 1).startswith('ERR'):
+            raise LeftOut('it needs Redis 7.2')

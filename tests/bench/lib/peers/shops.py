@@ -3,6 +3,7 @@ import importlib.util
 import json
 import sys
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from .base import HERE, LeftOut, Peer
 
@@ -52,6 +53,26 @@ class Bookstored(Peer):
 class Bookstored2(Bookstored):
     name, durable = 'bookstored, 2 catalogs, 2 orders', '2'
     layout = (2, 2, 1)
+
+
+class TwoFrontends(Bookstored):
+    name, layout = 'bookstored, 3 catalogs, 3 orders, 2 frontends', (3, 3, 2)
+
+    def run(self, clients, items, seconds, warm_up):
+        """The frontends share the clients. The times are those of the slowest frontend."""
+        frontends = self.shop.of('frontend')[:clients]
+        self.tools.load()
+
+        def load(i):
+            request = self.request.replace('%K', f'{i}-%K')
+            return self.load(frontends[i].port, len(range(i, clients, len(frontends))), seconds, warm_up, items, request)
+        with ThreadPoolExecutor(len(frontends)) as pool:
+            runs = list(pool.map(load, range(len(frontends))))
+        return {figure: (max if figure.endswith('_us') else sum)(run[figure] for run in runs) for figure in runs[0]}
+
+
+class ThreeFrontends(TwoFrontends):
+    name, layout = 'bookstored, 3 catalogs, 3 orders, 3 frontends', (3, 3, 3)
 
 
 class BookstoredCheckouts(Bookstored):
