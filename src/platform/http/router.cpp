@@ -520,7 +520,7 @@ void Router::dispatch(Request& request, Responder responder) const {
         };
         responder = std::move(responder).edited_by(log_change);
     }
-    if (changes(route)) responder = std::move(responder).edited_by(&type_as_unknown);
+    if (changes(route)) responder.mark_as_change();
     route.handler(request, std::move(responder));
 }
 

@@ -12,6 +12,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/platform/http/message.hpp>
+#include <bookstore/platform/http/problem.hpp>
 
 namespace bookstore::http {
 
@@ -40,7 +41,12 @@ public:
     Responder(boost::asio::any_io_executor executor, std::function<void(Response)> done);
 
     /// Once. Does not run other requests inside this call.
-    void send(Response response) && { writer_.release()->write(std::move(response)); }
+    void send(Response response) && {
+        if (answers_change_) type_as_unknown(response);
+        writer_.release()->write(std::move(response));
+    }
+    /// A 503 without a type then gets the type outcome-unknown.
+    void mark_as_change() { answers_change_ = true; }
 
     /// Makes the request a long poll; at most once. `deadline` replaces Request::deadline, the connection
     /// counts for Limits::long_polls_max instead of Limits::connections_max, and the request's time is not
@@ -66,6 +72,7 @@ private:
         void operator()(ResponseWriter* writer) const { writer->abandon(); }
     };
     std::unique_ptr<ResponseWriter, Abandon> writer_;
+    bool answers_change_ = false;
 };
 
 /// Must answer before request.deadline, or park the request; the session sends 503 a little after the

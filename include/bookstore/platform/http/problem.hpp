@@ -22,7 +22,7 @@ Response problem_from(boost::system::error_code failure, std::string_view detail
 inline constexpr std::string_view not_done_type = "urn:bookstored:not-done";
 /// Gives that type to a 503 without one. Only for a request that has had no effect, and never will.
 Response not_done(Response response);
-/// Gives the type outcome-unknown to a 503 without one. The router calls it for every change.
+/// Gives the type outcome-unknown to a 503 without one.
 void type_as_unknown(Response& response);
 
 } // namespace bookstore::http
