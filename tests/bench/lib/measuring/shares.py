@@ -9,7 +9,7 @@ PERIOD_US = 10_000      # short, so that a process which has used its share dela
 
 def own_cpu_group() -> Path:
     """This process's control group for the CPU, of version 1 or 2."""
-    paths = {names: path for _, names, path in (line.split(':', 2) for line in Path('/proc/self/cgroup').read_text().split())}
+    paths = dict(line.split(':', 2)[1:] for line in Path('/proc/self/cgroup').read_text().splitlines())
     names = next((names for names in paths if 'cpu' in names.split(',')), '')
     return Path(f'/sys/fs/cgroup/{names}{paths[names]}')
 
