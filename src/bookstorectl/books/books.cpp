@@ -60,7 +60,8 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
     const std::vector<Book> books = co_await find_by_code(shop, code);
     if (!isbn && books.empty() && !is_number)
         throw UsageError("item '" + argument +
-                         "': no book has this SKU; allowed is a book's number, ISBN or SKU");
+                         "': no book has this SKU; allowed is a book's number, ISBN or SKU; `bookstorectl "
+                         "search --query=WORDS` finds it by its title");
     if (!isbn) co_return books.empty() ? parse_item(argument) : books.front().id;
     if (books.empty()) throw CommandFailed("no book has the ISBN " + *isbn);
     if (const auto usual = shop::usual_edition(books)) co_return *usual;
