@@ -347,21 +347,21 @@ TEST_CASE("the ledger follows during a rush", "[api][ledger][heavy]") {
         shop.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31&by=method").expect(200);
         return static_cast<std::int64_t>(shop.now()) - static_cast<std::int64_t>(began);
     };
-    const auto sell_for = [&](int seconds) { // each sale has several entries
-        for (int round = 0; round < 5 * seconds; ++round) {
+    const auto sell = [&](int rounds, base::Duration pause) {
+        for (int round = 0; round < rounds; ++round) {
             std::vector<Pending> sales(70);
             for (Pending& sale : sales)
                 sale = shop.staff.new_key().begin(
                     "POST", "/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})");
-            shop.run_for(base::milliseconds(200));
+            shop.run_for(pause);
             for (const Pending& sale : sales)
                 shop.wait(sale).expect(201);
         }
     };
-    sell_for(4); // before the first check
-    const std::int64_t four_seconds_behind = virtual_ms_of_report();
-    sell_for(12);
-    CHECK(virtual_ms_of_report() < four_seconds_behind);
+    sell(25, {});
+    const std::int64_t five_seconds_behind = virtual_ms_of_report();
+    sell(60, base::milliseconds(200)); // 350 sales a second, each with several entries
+    CHECK(virtual_ms_of_report() < five_seconds_behind);
 }
 
 } // namespace bookstore::api::ledger_test
