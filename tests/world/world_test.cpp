@@ -288,6 +288,11 @@ private:
         const Story::Event meanwhile = one_in(4)   ? reorder
                                        : one_in(2) ? order
                                                    : event(&Story::ship, customers - 1);
+        const Story::Event split_payment = [=, &story] { // few customers fit, so it tries each
+            for (std::size_t other = 0; other < customers; ++other)
+                if (story.split_payment((who + other) % customers, heads ? 0 : cents * some)) return true;
+            return false;
+        };
         std::vector<Choice> all{
             {"shipment", 1, event(&Story::ship, who)},
             {"cancellation", 12, event(&Story::cancel, who)},
@@ -336,7 +341,7 @@ private:
              {"lost dispute", 2, event(&Story::dispute, who, true)},
              {"dashboard", 2, event(&Story::refund_in_dashboard, who)},
              {"mistaken transfer", 10, event(&Story::mistaken_transfer, who, cents * some * some)},
-             {"split payment", 1, event(&Story::split_payment, who, heads ? 0 : cents * some)},
+             {"split payment", 1, split_payment},
              {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some, terms)},
              {"misread delivery", 6, event(&Story::misread_delivery, title, some, few, meanwhile, terms)},
              {"wrong order shipped", 3,

@@ -136,7 +136,7 @@ class Ce5ceac(ReleaseTest):
             self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders)
             if name == 'stopped' and (RELEASES / self.release / 'accounts.json').exists():
                 self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
-            self.assertEqual([14, 14], levels_of(shop))
+            wait_until(lambda shop=shop: levels_of(shop) == [14, 14], what='level 14')
             for process in dead:
                 process.start()
             shop.wait_settled()
