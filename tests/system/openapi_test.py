@@ -406,7 +406,7 @@ class OpenApi(unittest.TestCase):
         if operation.name == 'handOverLeadership':
             self.let_the_first_replicas_lead()
         answer = self.ask(operation.name, role)
-        self.assertTrue(answer.status < 300 or answer.status in refused, answer.text)
+        self.assertTrue(answer.status < 300 or answer.status in refused, answer.body[:300])
         is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         parameters = [p for p in operation.parameters if is_at(role, p)]
