@@ -333,9 +333,17 @@ private:
 
 // ---- Orders ----
 
+/// Copies that a step has taken off an open order without a restock.
+struct LostCopies {
+    EntryNumber entry{};
+    Lot lot;
+    static constexpr auto fields() { return list(&LostCopies::entry, &LostCopies::lot); }
+};
+
 /// The copies of a book that have left the shop for one order, at the value with which they left.
 struct Handover {
-    Lot sold, lost; ///< `sold` keeps returned copies that were not restocked
+    Lot sold;                     ///< keeps returned copies that were not restocked
+    std::vector<LostCopies> lost; ///< by the last steps, if the copies had a value
     bool has_value = false;
     base::WallTime at{}, former_sale{}; ///< BookValue::last_sale after and before it
     std::vector<Lot> restockings;       ///< the book before and after each return that may be undone
@@ -395,6 +403,19 @@ void exchange_copies(BookValue& book, Lot& out, std::int64_t copies, bool has_va
     const Lot back = out.take(copies);
     if (has_value) shift_value(book, back.copies, back.value);
     move_at_average(book, has_value ? copies - back.copies : copies);
+}
+
+/// The undoing of a loss brings back the value that this loss took.
+void exchange_lost(BookValue& book, std::vector<LostCopies>& lost, const shop::Entry& entry,
+                   std::int64_t copies) {
+    const auto undone =
+        std::ranges::find(lost, entry.undone ? entry.undone->entry : EntryNumber{}, &LostCopies::entry);
+    Lot lot = copies > 0 && undone != lost.end() ? undone->lot : Lot();
+    const bool had_value = book.has_value();
+    exchange_copies(book, lot, copies, true);
+    if (copies > 0 || !had_value) return;
+    if (lost.size() == shop::StaffStep::count_max) lost.erase(lost.begin());
+    lost.push_back({entry.number, lot});
 }
 
 /// The undoing of a return takes out the value that it brought, unless the book has changed since.
@@ -473,7 +494,7 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
             if (was_sold || is_sold)
                 margin = follow_sale(book, handover, change, !was_sold, !is_sold, entry.at);
             else if (change.in_shop != 0)
-                exchange_copies(book, handover.lost, change.in_shop, handover.lost.value > 0);
+                exchange_lost(book, handover.lost, entry, change.in_shop);
             else
                 return;
             // Sales move what the margins call their cost. The rest takes back what a count has booked.
