@@ -55,6 +55,27 @@ TEST_CASE_METHOD(Owner, "a first purchase price values the copies, and a later o
     shop.staff.get("/v1/books/1/supply").expect(200, R"({"purchase_price": null})");
 }
 
+TEST_CASE_METHOD(Owner, "an undone loss brings back the value that it took", "[api][value]") {
+    supply(1, R"({"purchase_price": 1000})").expect(200);
+    receive(1, 2, R"({"purchase_price": 0})").expect(200);
+    const std::string pickup = cart(merged(R"({"delivery": "pickup"})", copies_of(1, 2)));
+    const std::string order =
+        filled("/v1/orders/$", post("/v1/checkouts", pickup).expect(201).number("/order"));
+    const auto lose = [&] { post(order + "/cancellation", R"({"restock": false})").expect(200); };
+    lose();
+    post(order + "/undo").expect(200);
+    is_worth(2, 0);
+
+    // A count finds the copies before the undoing. That loss is then no part of the next one.
+    lose();
+    count(1, 2);
+    post(order + "/undo").expect(200);
+    is_worth(2, 2000);
+    lose();
+    post(order + "/undo").expect(200);
+    is_worth(2, 2000);
+}
+
 TEST_CASE_METHOD(Owner, "a wrong purchase price or report is refused", "[api][value]") {
     for (const char* terms :
          {R"({"purchase_price": -1})", R"({"purchase_price": 10000000001})",
