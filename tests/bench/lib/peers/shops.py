@@ -68,7 +68,8 @@ class TwoFrontends(Bookstored):
             return self.load(frontends[i].port, len(range(i, clients, len(frontends))), seconds, warm_up, items, request)
         with ThreadPoolExecutor(len(frontends)) as pool:
             runs = list(pool.map(load, range(len(frontends))))
-        return {figure: (max if figure.endswith('_us') else sum)(run[figure] for run in runs) for figure in runs[0]}
+        return {figure: (max if figure.endswith('_us') else sum)(run[figure] for run in runs)
+                for figure in ('answered', 'all', 'failed', 'per_second', 'p50_us', 'p99_us')}
 
 
 class ThreeFrontends(TwoFrontends):
