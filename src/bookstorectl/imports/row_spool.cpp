@@ -1,6 +1,5 @@
 #include "bookstorectl/imports/row_spool.hpp"
 
-#include <cstdlib>
 #include <system_error>
 
 #include <bookstore/bookstorectl/offline/backup_file.hpp>
@@ -17,8 +16,7 @@ void RowSpool::add(const shop::BookRow& row) {
 }
 
 void RowSpool::store_piece() {
-    const char* named = std::getenv("TMPDIR");
-    const std::string folder = named != nullptr && *named != '\0' ? named : "/tmp";
+    const std::string folder = offline::temporary_files();
     try {
         if (!file_)
             file_.emplace(offline::ScratchFolder(folder).path() / "rows", storage::File::Mode::truncate);

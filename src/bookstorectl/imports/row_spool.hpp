@@ -15,7 +15,7 @@ namespace bookstore::ctl {
 /// Returns the next row, and nothing after the last one.
 using RowSource = std::function<std::optional<shop::BookRow>()>;
 
-/// A large file's rows go to a temporary file without a name, in $TMPDIR or /tmp. Failures throw
+/// A large file's rows go to a temporary file without a name, in $TMPDIR or /var/tmp. Failures throw
 /// CatalogFileError.
 class RowSpool {
 public:

@@ -193,7 +193,7 @@ Upgraded upgrade(const UpgradeRequest& request) {
     summary.at = old.at;
     summary.catalog = catalog.append_to(backup, "catalog", old.catalog_origin);
     summary.order = orders.append_to(backup, "order", old.order_origin);
-    const offline::BackupContents contents = backup.finish(summary, {}, true);
+    const offline::BackupContents contents = backup.finish(summary, {}, offline::BackupCheck::rows);
 
     upgraded.catalog = old.catalog_origin;
     upgraded.order = old.order_origin;

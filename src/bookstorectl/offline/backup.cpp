@@ -165,7 +165,7 @@ void decode_archived(std::uint8_t table, const base::Row& row) {
     if (table == shop::OrderState::customers_table) shop::CustomerRow::of(row);
 }
 
-BackupContents read_backup(const std::filesystem::path& file, BackupReader::Check check) {
+BackupContents read_backup(const std::filesystem::path& file, BackupCheck check) {
     BackupReader backup(file, check);
     backup.complete_orders({});
     return backup.contents();
@@ -231,11 +231,10 @@ void BackupWriter::append(std::string_view group, std::string_view bytes) {
 }
 
 BackupContents BackupWriter::finish(const BackupSummary& summary, const std::string& description,
-                                    bool decodes_rows) {
+                                    BackupCheck check) {
     impl_->join(summary, description);
     impl_->order.sync();
-    auto contents = read_backup(impl_->order.path(),
-                                decodes_rows ? BackupReader::Check::rows : BackupReader::Check::checksums);
+    auto contents = read_backup(impl_->order.path(), check);
     rename_unless_taken(impl_->order.path(), impl_->path);
     return contents;
 }
@@ -285,7 +284,7 @@ BackupOrigin origin_of_backup(const std::filesystem::path& file) {
 }
 
 BackupContents verify_backup(const std::filesystem::path& file) {
-    return read_backup(file, BackupReader::Check::rows);
+    return read_backup(file, BackupCheck::rows);
 }
 
 std::uint64_t first_entry_of(const std::filesystem::path& file) {
@@ -298,36 +297,42 @@ std::uint64_t first_entry_of(const std::filesystem::path& file) {
     return first.next() ? base::row_hash(index, storage::read_row(first, journal, index)) : 0;
 }
 
-BackupReader::BackupReader(const std::filesystem::path& file, Check check)
+BackupReader::BackupReader(const std::filesystem::path& file, BackupCheck check)
     : database_(database_name(file), Database::Access::immutable) {
     contents_.summary = read_summary(database_);
     read_description(database_);
-    contents_.bytes = std::filesystem::file_size(file);
+    check_catalog(check);
+    load_orders(check);
 
-    shop::CatalogState catalog;
-    if (check != Check::none)
-        verify_part("catalog", [&](std::uint8_t table, const base::Row& row) {
-            if (check == Check::rows && !catalog.tables()[table].archived) catalog.load(table, row);
-        });
-    const auto load = [&](std::uint8_t table, const base::Row& row) {
-        if (!orders_.tables()[table].archived)
-            orders_.load(table, row);
-        else if (check == Check::rows)
-            decode_archived(table, row);
-    };
-    if (check != Check::none) {
-        verify_part("order", load);
-    } else {
-        storage::RowReader rows(database_, orders_.tables(), storage::RowReader::Contents::loadable);
-        while (rows.next())
-            load(rows.table(), rows.row());
-    }
+    contents_.bytes = std::filesystem::file_size(file);
     contents_.books = row_count(database_, "books");
     contents_.keys = row_count(database_, "sold_keys") + row_count(database_, "outcomes");
 
     // Without a journal, the catalog cannot learn of later orders, and would sell their copies again.
     cuts_orders_ = orders_.cursor() == shop::Cursor{} && orders_.last_number() > last_sale();
     if (cuts_orders_) orders_.clear();
+}
+
+void BackupReader::check_catalog(BackupCheck check) {
+    if (check == BackupCheck::none) return;
+    shop::CatalogState catalog;
+    verify_part("catalog", [&](std::uint8_t table, const base::Row& row) {
+        if (check == BackupCheck::rows && !catalog.tables()[table].archived) catalog.load(table, row);
+    });
+}
+
+void BackupReader::load_orders(BackupCheck check) {
+    const auto load = [&](std::uint8_t table, const base::Row& row) {
+        if (!orders_.tables()[table].archived)
+            orders_.load(table, row);
+        else if (check == BackupCheck::rows)
+            decode_archived(table, row);
+    };
+    if (check != BackupCheck::none) return verify_part("order", load);
+
+    storage::RowReader rows(database_, orders_.tables(), storage::RowReader::Contents::loadable);
+    while (rows.next())
+        load(rows.table(), rows.row());
 }
 
 shop::OrderNumber BackupReader::last_sale() {

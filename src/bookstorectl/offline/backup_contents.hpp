@@ -21,16 +21,11 @@ inline constexpr std::size_t changes_at_once = 5'000;
 
 class BackupReader {
 public:
-    enum class Check : std::uint8_t {
-        none,      ///< the caller has just checked this file
-        checksums, ///< compares each row with its checksum, and both parts with their digests
-        rows,      ///< also decodes the rows
-    };
     /// Takes changes of the order group, and its digest after them.
     using StoreRows = std::function<void(const base::RowChanges& rows, std::uint64_t digest)>;
 
     /// Throws as verify_backup().
-    explicit BackupReader(const std::filesystem::path& file, Check check = Check::checksums);
+    explicit BackupReader(const std::filesystem::path& file, BackupCheck check = BackupCheck::checksums);
 
     /// `orders` and `unrecorded` are 0 until complete_orders() has returned.
     const BackupContents& contents() const { return contents_; }
@@ -58,6 +53,8 @@ public:
 private:
     using VisitRow = std::function<void(std::uint8_t table, const base::Row& row)>;
 
+    void check_catalog(BackupCheck check);
+    void load_orders(BackupCheck check);
     void verify_part(const std::string& group, const VisitRow& visit);
     void flush(const StoreRows& store);
     shop::OrderNumber last_sale(); ///< in the catalog's part

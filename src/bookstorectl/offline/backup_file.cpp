@@ -60,11 +60,6 @@ std::uint64_t announced_bytes(std::string_view start) {
     return (page_bytes == 1 ? 65'536 : page_bytes) * big_endian(28, 4);
 }
 
-std::filesystem::path temporary_files() {
-    const char* named = std::getenv("TMPDIR");
-    return named != nullptr && *named != '\0' ? named : "/var/tmp";
-}
-
 /// Stops behind the announced size, so that an endless stream does not fill the disk.
 void spool(std::FILE* from, const std::string& name, const std::filesystem::path& to) {
     storage::File copy(to, storage::File::Mode::truncate);
@@ -81,6 +76,11 @@ void spool(std::FILE* from, const std::string& name, const std::filesystem::path
 }
 
 } // namespace
+
+std::filesystem::path temporary_files() {
+    const char* named = std::getenv("TMPDIR");
+    return named != nullptr && *named != '\0' ? named : "/var/tmp";
+}
 
 void check_backup_header(const std::filesystem::path& file) {
     const auto unreadable = [&file](std::string_view why) {

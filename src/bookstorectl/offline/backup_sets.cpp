@@ -111,7 +111,7 @@ void replay_page(const replication::LogPage& page, shop::OrderState& orders, con
 
 Finding verify_set(const BackupSet& set) {
     try {
-        BackupReader backup(set.backup(), BackupReader::Check::rows);
+        BackupReader backup(set.backup(), BackupCheck::rows);
         const LogEnd end = backup.replay_orders(set.log(), false, {}).end;
         std::string text = std::to_string(backup.contents().orders) + " orders; begun " +
                            base::to_iso8601(backup.contents().summary.at) + ", last change " +
@@ -168,7 +168,7 @@ std::filesystem::path choose_backup(const std::filesystem::path& source,
 
 BackupContents verify_source(const std::filesystem::path& backup, bool until_damage) {
     if (find_sets(backup).empty()) return verify_backup(backup);
-    BackupReader reader(BackupSet{backup}.backup(), BackupReader::Check::rows);
+    BackupReader reader(BackupSet{backup}.backup(), BackupCheck::rows);
     reader.replay_orders(BackupSet{backup}.log(), until_damage, {});
     return reader.contents();
 }

@@ -96,8 +96,7 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
                         const RestoreTarget& target) {
     const std::vector<BackupSet> sets = find_sets(choose_backup(file, target.until));
     const std::filesystem::path base_file = sets.empty() ? file : sets.back().backup();
-    BackupReader backup(base_file,
-                        target.is_checked ? BackupReader::Check::none : BackupReader::Check::checksums);
+    BackupReader backup(base_file, target.is_checked ? BackupCheck::none : BackupCheck::checksums);
     if (const auto id = shop_id_of_backup(base_file); id != 0 && target.shop_id != 0 && id != target.shop_id)
         throw std::runtime_error(file.string() + ": is a backup of another shop (" + base::hex(id) +
                                  ") than the one that runs (" + base::hex(target.shop_id) +

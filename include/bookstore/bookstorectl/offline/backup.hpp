@@ -39,6 +39,12 @@ struct BackupContents {
     std::uint64_t keys = 0; ///< that are remembered
 };
 
+enum class BackupCheck : std::uint8_t {
+    none,      ///< the caller has just checked this file
+    checksums, ///< compares each row with its checksum, and both parts with their digests
+    rows,      ///< also decodes the rows
+};
+
 /// Thread: any one at a time; blocks. Failures throw std::runtime_error (or derived) that names the file.
 /// Until finish() the data is in temporary files, which the destructor removes.
 class BackupWriter {
@@ -49,10 +55,10 @@ public:
 
     /// Appends to the snapshot of `group`, "order" or "catalog".
     void append(std::string_view group, std::string_view bytes);
-    /// Joins both snapshots, compares every row with its checksum, and gives the file its name, durably.
-    /// `decodes_rows`: as verify_backup(), for rows that no replica has written.
+    /// Joins both snapshots, reads the file back, and gives it its name, durably.
+    /// Use BackupCheck::rows for rows that no replica has written.
     BackupContents finish(const BackupSummary& summary, const std::string& description = {},
-                          bool decodes_rows = false);
+                          BackupCheck check = BackupCheck::checksums);
 
 private:
     struct Impl;

@@ -20,6 +20,9 @@ public:
 /// storage::CorruptionError when the file is shorter than they say.
 void check_backup_header(const std::filesystem::path& file);
 
+/// Returns $TMPDIR, or else /var/tmp: /tmp is often small, or in memory.
+std::filesystem::path temporary_files();
+
 /// A new folder that only its owner can read. The destructor removes it with its contents.
 class ScratchFolder {
 public:
@@ -27,7 +30,7 @@ public:
 
     /// In `parent`. Throws std::system_error.
     explicit ScratchFolder(const std::filesystem::path& parent);
-    /// In $TMPDIR, or else in /var/tmp: /tmp is often too small for a backup.
+    /// In temporary_files().
     ScratchFolder();
     ~ScratchFolder();
     ScratchFolder(const ScratchFolder&) = delete;
