@@ -192,6 +192,45 @@ TEST_CASE("WooCommerce's variations take the values of their product, and its id
     CHECK_THAT(read.notes, Contains("not the sale price"));
 }
 
+TEST_CASE("only the tax class `parent` gives a variation that of its product", "[import]") {
+    const Contents read = contents("Type,SKU,Name,Stock,Regular price,Categories,Tax class,Parent,"
+                                   "Attribute 1 name,Attribute 1 value(s)\n"
+                                   "variable,emma,Emma,,,Books,reduced,,Binding,\"Cloth, Box\"\n"
+                                   "variation,,Emma - Cloth,1,22,,parent,emma,Binding,Cloth\n"
+                                   "variation,,Emma - Box,1,30,,,emma,Binding,Box\n");
+    CHECK(read.books.at(0).tax_class == "reduced");
+    CHECK(read.books.at(1).tax_class.empty());
+}
+
+TEST_CASE("WooCommerce's French export follows the same rules", "[import]") {
+    const Contents read =
+        contents("ID,Type,UGS,Nom,Publié,En stock ?,Stock,Tarif régulier,Catégories,Parent,"
+                 "Nom de l’attribut 1,Valeur(s) de l’attribut 1\n"
+                 "1,simple,,Emma,1,1,2,9,Romans,,Auteur,Jane Austen\n"
+                 "2,simple,,Kim,-1,1,1,4,Romans,,,\n"
+                 "3,\"simple, virtual\",,Lecture,1,1,,5,Billets,,,\n");
+    REQUIRE(read.books.size() == 3);
+    CHECK(read.lines[0] == ",Emma,Romans,9.00,2,true,,,Jane Austen,,,,,");
+    CHECK_FALSE(read.books[1].listed);
+    CHECK(read.books[2].untracked);
+    CHECK_THAT(read.notes, Contains("was not shipped"));
+}
+
+TEST_CASE("Shopify's markets, lists of barcodes and goods without shipping are noticed", "[import]") {
+    const Contents read =
+        contents("URL handle,Title,Vendor,Type,Inventory quantity,Price,Barcodes,Requires shipping,"
+                 "Included / Germany,Included / International,Price / International\n"
+                 "emma,Emma,,Novels,1,9.00,ean:9780141439587; upc:036000291452,TRUE,TRUE,FALSE,\n"
+                 "kim,Kim,,Novels,1,4.00,,FALSE,FALSE,FALSE,4.00\n"
+                 "ulysses,Ulysses,,Novels,1,12.00,,TRUE,TRUE,TRUE,15.00\n");
+    REQUIRE(read.books.size() == 2);
+    CHECK(read.books[0].isbn == "9780141439587");
+    CHECK_FALSE(read.books[0].counter_only);
+    CHECK(read.books[1].counter_only);
+    CHECK_THAT(read.notes, Contains("was not shipped"));
+    CHECK_THAT(read.problems.at(0), Contains("line 4") && Contains("Price / International"));
+}
+
 TEST_CASE("the products of WooCommerce that are kept have a limit", "[import][heavy]") {
     const std::string row = "variable,Emma,," + std::string(1'000'000, 'x') + "\n";
     CHECK_THROWS_WITH(contents("Type,Name,Regular price,Categories\n" + times(68, row)),

@@ -202,7 +202,8 @@ std::string_view system_of(const std::vector<Column>& columns) {
         return std::ranges::any_of(columns, [&](const Column& column) { return is_among(column.key, keys); });
     };
     if (has("handle urlhandle") && has("title") && has("option1value variantprice vendor")) return "Shopify";
-    if (has("name") && has("regularprice regulaererpreis") && !has("title")) return "WooCommerce";
+    if (has("name nom") && has("regularprice regulaererpreis tarifregulier") && !has("title"))
+        return "WooCommerce";
     if (has("itemname") && has("token variationname")) return "Square";
     if (has("bookid") && has("exclusiveshelf myrating") && !has("id")) return "Goodreads";
     if (has("sellersku") && has("productidtype")) return "Amazon";

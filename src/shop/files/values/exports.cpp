@@ -102,8 +102,8 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     if (!cell.display.empty() && (!(is_number || is_purchase_field(field)) || !cell.decimals))
         cell = {cell.display};
     if (is_purchase_field(field) && cell.currency.empty()) cell.currency = column.currency;
-    if (field == "barcode" && column.rank >= guessed_rank && !isbn_in(cell.text).empty())
-        cell.text = isbn_in(cell.text);
+    const bool may_list_codes = column.rank >= guessed_rank || columns_.system == "Shopify";
+    if (field == "barcode" && may_list_codes && !isbn_in(cell.text).empty()) cell.text = isbn_in(cell.text);
     const bool is_own = columns_.system == "own";
     if (is_own) cell.text = without_csv_guards(cell.text);
     if (columns_.system == "WooCommerce" && cell.text.starts_with('\'') &&
@@ -245,6 +245,7 @@ bool RowMapper::follow_effects(RawBook& book) {
                               " further copies; --defaults=orderable=N changes that");
         book.put("orderable", {std::to_string(backorders_max)});
     }
+    if (book.has("digital")) note("digital", "the product was not shipped, and the shop delivers no files");
     if (book.has("one-per-order")) note("one-per-order", "the limit of one copy for each order is not taken");
     if (book.has("other-tax") && is_listed)
         note("other-tax",
@@ -278,6 +279,8 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     for (const Field field : {"title", "topic"}) // WordPress stores "&" as "&amp;"
         set_cell(book, field, html_to_text(book.text(field)));
     set_cell(book, "cover", std::string(book.text("cover").substr(0, book.text("cover").find(", "))));
+    // A variation's empty tax class is the standard one. Only "parent" takes that of its product.
+    const bool has_standard_tax = !book.has("tax_class");
     for (const Field field : {"tax_class", "stock"})
         if (book.text(field) == "parent") book.cells.erase(field);
     const auto attributes = texts_of(row, "attribute"), values = texts_of(row, "option");
@@ -301,13 +304,12 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
                                         : "a group of products or a product of another shop is skipped");
         return false;
     }
-    if (book.text("type").find("downloadable") != std::string_view::npos)
-        notes_.count("digital", book.line, "the product is digital, and the shop delivers no files");
     if (type != "variation") return true;
     book.put("variant", {join(options, " / ")});
     if (const auto product = products_.find(std::string(book.text("parent"))); product != products_.end()) {
         if (book.has("variant")) book.cells.erase("title"); // it repeats the options
         inherit(book, *product->second);
+        if (has_standard_tax) book.cells.erase("tax_class");
         if (!book.has("stock") && parse_count(product->second->text("stock"), 0) > 0)
             notes_.count("stock-unknown", book.line,
                          "the variations share the stock of their product, which is not taken; count the "
