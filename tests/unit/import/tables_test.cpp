@@ -203,12 +203,11 @@ TEST_CASE("only the tax class `parent` gives a variation that of its product", "
 }
 
 TEST_CASE("WooCommerce's French export follows the same rules", "[import]") {
-    const Contents read =
-        contents("ID,Type,UGS,Nom,Publié,En stock ?,Stock,Tarif régulier,Catégories,Parent,"
-                 "Nom de l’attribut 1,Valeur(s) de l’attribut 1\n"
-                 "1,simple,,Emma,1,1,2,9,Romans,,Auteur,Jane Austen\n"
-                 "2,simple,,Kim,-1,1,1,4,Romans,,,\n"
-                 "3,\"simple, virtual\",,Lecture,1,1,,5,Billets,,,\n");
+    const Contents read = contents("ID,Type,UGS,Nom,Publié,En stock ?,Stock,Tarif régulier,Catégories,Parent,"
+                                   "Nom de l’attribut 1,Valeur(s) de l’attribut 1\n"
+                                   "1,simple,,Emma,1,1,2,9,Romans,,Auteur,Jane Austen\n"
+                                   "2,simple,,Kim,-1,1,1,4,Romans,,,\n"
+                                   "3,\"simple, virtual\",,Lecture,1,1,,5,Billets,,,\n");
     REQUIRE(read.books.size() == 3);
     CHECK(read.lines[0] == ",Emma,Romans,9.00,2,true,,,Jane Austen,,,,,");
     CHECK_FALSE(read.books[1].listed);
