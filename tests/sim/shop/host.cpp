@@ -73,9 +73,7 @@ roles::GroupDisk HostDisk::open(const std::string& group, std::span<const base::
 }
 
 void HostDisk::erase(const std::string& group, roles::GroupDisk disk) {
-    {
-        const roles::GroupDisk closed = std::move(disk);
-    }
+    { const roles::GroupDisk closed = std::move(disk); }
     files_.erase(group);
 }
 
@@ -191,7 +189,8 @@ roles::NodeContext Process::make_context(const HostDisk& disk) {
             reason.starts_with("its log has entries that its group has lost"))
             return context_.on_rejoin(self_->host);
         const bool may_be_alone =
-            context_.scenario.resizing || context_.scenario.recovered.contains(config_.role) ||
+            context_.scenario.resizing || context_.scenario.restores ||
+            context_.scenario.recovered.contains(config_.role) ||
             (config_.role != cluster::Role::frontend && config_.of(config_.role).size() == 1);
         if (!may_be_alone || !disk.failing() || !reason.ends_with("disk I/O error"))
             context_.fail(config_.name() + " ended itself: " + reason);

@@ -134,12 +134,13 @@ int run(const Arguments& arguments) {
               << " corrections, stock changes and imports, " << total.journal_reads
               << " reads of the journal, " << total.unknown << " unknown outcomes, " << total.upgraded
               << " shops upgraded midway (" << total.upgraded_among_faults << " before the faults ended), "
-              << total.recovered << " recovered (" << total.gaps << " across a gap), " << total.with_payments
-              << " with payments (" << total.checkouts << " checkouts, " << total.reservations
-              << " reservations, " << total.paid_orders << " orders paid at Stripe, " << total.late_orders
-              << " of them after their release, " << total.stray_payments << " payments without an order, "
-              << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
-              << " processes added, " << total.retired << " retired; " << total.changed_among_faults
+              << total.recovered << " recovered (" << total.gaps << " across a gap, " << total.restored
+              << " from a backup), " << total.with_payments << " with payments (" << total.checkouts
+              << " checkouts, " << total.reservations << " reservations, " << total.paid_orders
+              << " orders paid at Stripe, " << total.late_orders << " of them after their release, "
+              << total.stray_payments << " payments without an order, " << total.refunds << " refunds), "
+              << total.resized << " with changing sizes (" << total.added << " processes added, "
+              << total.retired << " retired; " << total.changed_among_faults
               << " shops finished a change among the faults), " << total.compared_medians
               << " hosts timed beside a lasting fault, " << total.linearized << " histories linearized, "
               << total.undecided << " undecided, no promise broken\n";

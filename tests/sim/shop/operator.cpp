@@ -1,4 +1,4 @@
-// The operator of a simulation, who upgrades the hosts and recovers a group from one replica.
+// The operator of a simulation, who upgrades the hosts, recovers a group, or restores a backup.
 
 #include <algorithm>
 
@@ -27,6 +27,37 @@ std::uint64_t recover_files(GroupFiles& files, const std::string& first_command,
     store.write(force_new_cluster(identity, log, random, first_command).write);
     return files.log.content.vote.term;
 }
+
+/// Like offline::restore_backup(): the files of a group's first replica.
+GroupFiles restored_files(const GroupFiles& source, const std::string& group, std::size_t replicas,
+                          base::WallTime now, base::Random& random) {
+    GroupFiles files;
+    files.state.written = source.state.written;
+    const auto position = source.state.written.position;
+    test::MemoryState state(files.state);
+    if (group == "catalog") {
+        shop::CatalogState catalog;
+        state.load(catalog);
+        catalog.apply(shop::RenumberChanges::after(catalog.last_change(), now));
+        state.apply(catalog.take_changes(), position, catalog.digest());
+    }
+    state.checkpoint();
+
+    const auto former = replication::decode_identity(source.log.content.metadata).value();
+    const std::size_t slots = replicas == 2 ? 3 : replicas; // with the tie-breaker
+    test::MemoryLog(files.log).write(replication::new_cluster_from_state(position, former.generation, 0,
+                                                                         slots, base::feature_level, random)
+                                         .write);
+    return files;
+}
+
+bool has_journal(GroupFiles& files) {
+    shop::CatalogState catalog;
+    test::MemoryState(files.state).load(catalog);
+    return catalog.journal().head != shop::Cursor{};
+}
+
+constexpr base::Duration backup_poll = base::milliseconds(20);
 
 } // namespace
 
@@ -107,6 +138,71 @@ void Simulation::recover(Role role, Host& survivor) {
     replica_checker_.on_recovery(role, recover_files(files, command, random_));
     (role == Role::catalog ? seen_.catalog_recovered : seen_.orders_recovered) =
         schedule_.now().time_since_epoch().count();
+}
+
+// ---- Restore ----
+
+GroupFiles& Simulation::newest_stored(Role role) {
+    const std::string group(cluster::to_string(role));
+    const auto files_at = [&](const net::Endpoint& replica) -> GroupFiles& {
+        return hosts_[host_ids_.at(replica)]->disk.files()[group];
+    };
+    return files_at(std::ranges::max(scenario_.config.of(role), {}, [&](const net::Endpoint& replica) {
+        return files_at(replica).state.written.position.index;
+    }));
+}
+
+/// A backup copies the catalog, and later the orders, while the shop sells.
+void Simulation::back_up_catalog() {
+    GroupFiles& catalog = newest_stored(Role::catalog);
+    if (!has_journal(catalog)) return later(backup_poll, [this] { back_up_catalog(); });
+    trace("back up the catalog");
+    later(sim::random_duration(random_, {{}, options_.fault_time / 4}), [this, catalog] {
+        trace("cut the order servers off");
+        for_links_of_orders(&Network::cut);
+        restore_when_orders_are_stored(catalog);
+    });
+}
+
+void Simulation::for_links_of_orders(void (Network::*change)(HostId, HostId)) {
+    for (const auto& order : hosts_)
+        for (const auto& other : hosts_) {
+            if (order->config().role != Role::order || other->config().role == Role::order) continue;
+            (network_.*change)(order->id(), other->id());
+            (network_.*change)(other->id(), order->id());
+        }
+}
+
+/// All hosts are lost as the backup ends. So it has all that the order group has answered, and the checkers
+/// allow only the losses of a recovered catalog.
+void Simulation::restore_when_orders_are_stored(const GroupFiles& catalog) {
+    const GroupFiles& orders = newest_stored(Role::order);
+    const auto has_more = [&](const auto& host) {
+        const auto& files = host->disk.files();
+        return files.contains("order") &&
+               files.at("order").log.last_index() > orders.state.written.position.index;
+    };
+    if (std::ranges::any_of(hosts_, has_more))
+        return later(backup_poll, [this, catalog] { restore_when_orders_are_stored(catalog); });
+
+    trace("back up the orders, lose all hosts, and restore the backup");
+    const std::map<Role, GroupFiles> backup{{Role::catalog, catalog}, {Role::order, orders}};
+    for (const auto& host : hosts_) {
+        crash(*host, false);
+        for (auto& [group, files] : host->disk.files())
+            files = {};
+    }
+    for_links_of_orders(&Network::mend);
+    for (const auto& [role, source] : backup) {
+        const std::string group(cluster::to_string(role));
+        const auto& replicas = scenario_.config.of(role);
+        Host& first = *hosts_[host_ids_.at(replicas.front())];
+        GroupFiles& files = first.disk.files()[group];
+        files = restored_files(source, group, replicas.size(), first.clock.wall(schedule_.now()), random_);
+        replica_checker_.on_recovery(role, files.log.content.vote.term);
+    }
+    seen_.catalog_recovered = schedule_.now().time_since_epoch().count();
+    was_restored_ = true;
 }
 
 } // namespace bookstore::shopsim

@@ -127,6 +127,7 @@ struct Scenario {
     std::optional<Payments> payments;
     std::optional<Resizing> resizing;
     std::set<cluster::Role> recovered; ///< groups that are recovered from one replica
+    bool restores = false;             ///< both groups come from a backup, in place of a recovered catalog
     /// The catalog forgets keys and entries after a second, so a recovered order group may find a gap.
     bool short_retention = false;
 

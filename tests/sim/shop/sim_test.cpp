@@ -132,6 +132,14 @@ TEST_CASE("every route that changes the shop is simulated, and read back at anot
     CHECK(unchecked_routes(total) == std::vector<std::string>());
 }
 
+TEST_CASE("a shop keeps its promises after the restore of a backup that was taken during sales", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    for (const std::uint64_t seed : {0U}) { // RESTORE-SEEDS
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --trace");
+        CHECK(Simulation({.seed = seed}).run().restored == 1);
+    }
+}
+
 TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
     const Stats& total = shops_with_all_routes();
     CHECK(total.repeated_refunds > 0);

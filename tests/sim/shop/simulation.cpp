@@ -61,20 +61,34 @@ Scenario scenario_for(const Options& options, base::Random& random) {
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events,          &Stats::purchases,
-                             &Stats::reads,           &Stats::operations,
-                             &Stats::unknown,         &Stats::journal_reads,
-                             &Stats::corrections,     &Stats::compared_reads,
-                             &Stats::linearized,      &Stats::undecided,
-                             &Stats::upgraded,        &Stats::upgraded_among_faults,
-                             &Stats::recovered,       &Stats::gaps,
-                             &Stats::with_payments,   &Stats::checkouts,
-                             &Stats::reservations,    &Stats::paid_orders,
-                             &Stats::refunds,         &Stats::late_orders,
-                             &Stats::stray_payments,  &Stats::repeated_refunds,
-                             &Stats::resized,         &Stats::added,
-                             &Stats::retired,         &Stats::changed_among_faults,
-                             &Stats::compared_medians})
+    for (const auto count : {&Stats::events,
+                             &Stats::purchases,
+                             &Stats::reads,
+                             &Stats::operations,
+                             &Stats::unknown,
+                             &Stats::journal_reads,
+                             &Stats::corrections,
+                             &Stats::compared_reads,
+                             &Stats::linearized,
+                             &Stats::undecided,
+                             &Stats::upgraded,
+                             &Stats::upgraded_among_faults,
+                             &Stats::recovered,
+                             &Stats::gaps,
+                             &Stats::with_payments,
+                             &Stats::checkouts,
+                             &Stats::reservations,
+                             &Stats::paid_orders,
+                             &Stats::refunds,
+                             &Stats::late_orders,
+                             &Stats::stray_payments,
+                             &Stats::repeated_refunds,
+                             &Stats::resized,
+                             &Stats::added,
+                             &Stats::retired,
+                             &Stats::changed_among_faults,
+                             &Stats::compared_medians,
+                             &Stats::restored})
         this->*count += other.*count;
     for (const auto& [route, count] : other.routes)
         routes[route] += count;
@@ -129,6 +143,8 @@ Simulation::Simulation(const Options& options)
     scenario_.has_witnesses = !scenario_.lasting_fault && options.seed % 3 != 0;
     const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault && !options.suspicions;
     if (options.wrong_clock || (options.seed % 20 == 10 && may_have_wrong_clock)) plan_wrong_clock();
+    scenario_.restores =
+        scenario_.recovered == std::set{Role::catalog} && !scenario_.lasting_fault && options.seed % 7 < 4;
     if (scenario_.payments) add_stripe();
     if (has_counter(options)) seen_.till = Observations::Till();
     add_hosts();
@@ -206,6 +222,7 @@ Stats Simulation::run() {
         replica_checker_.check(seen_);
         stats = {.upgraded = scenario_.upgrade.has_value(),
                  .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+                 .restored = was_restored_,
                  .gaps = seen_.may_have_gap() && replica_checker_.was_restored()};
         if (stats.gaps == 0) {
             check_sales(replica_checker_.entries(), seen_, scenario_.upgrade.has_value());
@@ -252,6 +269,7 @@ Stats Simulation::run() {
                      .upgraded = scenario_.upgrade.has_value(),
                      .upgraded_among_faults = upgraded_among_faults,
                      .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+                     .restored = was_restored_,
                      .gaps = scenario_.short_retention && replica_checker_.was_restored()};
 }
 
@@ -296,8 +314,11 @@ void Simulation::run_with_faults(Stats& stats) {
     if (has_suspicions(options_) && one_in(3)) start_twin();
     schedule_upgrades();
     schedule_edit();
-    for (const Role role : scenario_.recovered)
-        schedule_recovery(role);
+    if (scenario_.restores)
+        later(sim::random_duration(random_, {{}, options_.fault_time / 4}), [this] { back_up_catalog(); });
+    else
+        for (const Role role : scenario_.recovered)
+            schedule_recovery(role);
     run_for(options_.fault_time);
     if (scenario_.payments && scenario_.payments->stops == Payments::Stops::nights) pass_two_nights();
     if (!scenario_.upgrade || scenario_.upgrade->stalls) return;

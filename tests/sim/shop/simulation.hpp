@@ -50,7 +50,8 @@ struct Stats {
     std::uint64_t upgraded = 0;
     std::uint64_t upgraded_among_faults = 0; ///< it had a journal and a correction before the faults ended
     std::uint64_t recovered = 0;
-    std::uint64_t gaps = 0; ///< the catalog had forgotten entries that a recovered order group lacked
+    std::uint64_t restored = 0; ///< from a backup; these also count as recovered
+    std::uint64_t gaps = 0;     ///< the catalog had forgotten entries that a recovered order group lacked
     std::uint64_t with_payments = 0;
     std::uint64_t resized = 0;
     std::uint64_t added = 0, retired = 0; ///< processes
@@ -182,6 +183,10 @@ private:
     void upgrade_next_host();
     void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
+    GroupFiles& newest_stored(Role role);
+    void back_up_catalog();
+    void for_links_of_orders(void (Network::*change)(HostId, HostId));
+    void restore_when_orders_are_stored(const GroupFiles& catalog);
 
     // Disks of another shop: foreign_disks.cpp.
     void open_other_shop();
@@ -258,6 +263,7 @@ private:
     std::optional<std::string> failure_;
     bool clients_stopped_ = false;
     bool faults_ended_ = false;
+    bool was_restored_ = false;
     std::size_t clients_running_ = 0;
     HostClock clients_clock_{{}, 0};
     base::WallTime opened_at_ = clients_clock_.wall(schedule_.now());
