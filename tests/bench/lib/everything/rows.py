@@ -260,8 +260,8 @@ def sqlite_import(h: History) -> Work:
 
 
 def card_file(h: History) -> Path:
-    file = h.path('.csv')
-    file.write_text('code,balance\n' + ''.join(f'{h.code()},25.00\n' for _ in range(h.books * 9 // 10)))
+    file, cards = h.path('.csv'), min(h.books * 9 // 10, 99_000)     # a shop has at most 100,000
+    file.write_text('code,balance\n' + ''.join(f'{h.code()},25.00\n' for _ in range(cards)))
     return file
 
 
