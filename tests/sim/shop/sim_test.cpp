@@ -134,10 +134,13 @@ TEST_CASE("every route that changes the shop is simulated, and read back at anot
 
 TEST_CASE("a shop keeps its promises after the restore of a backup that was taken during sales", "[sim]") {
     base::log::start("shop", base::log::Level::off);
-    for (const std::uint64_t seed : {0U}) { // RESTORE-SEEDS
+    Stats total;
+    for (std::uint64_t seed = 1; total.restored < 4 && seed <= 300; ++seed) {
+        Simulation simulation({.seed = seed});
         INFO("replay: tests/sim/simulate shop --seed " << seed << " --trace");
-        CHECK(Simulation({.seed = seed}).run().restored == 1);
+        if (simulation.restores()) REQUIRE_NOTHROW(total += simulation.run());
     }
+    CHECK(total.restored == 4);
 }
 
 TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {

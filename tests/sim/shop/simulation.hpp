@@ -85,6 +85,8 @@ public:
 
     /// Throws sim::Failure when a promise is broken.
     Stats run();
+    /// Whether run() will try to restore a backup.
+    bool restores() const { return scenario_.restores; }
 
 private:
     using Role = cluster::Role;
