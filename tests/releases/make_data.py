@@ -16,9 +16,11 @@ import sys
 import tarfile
 import tempfile
 from contextlib import suppress
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 from unittest import mock
+from zoneinfo import ZoneInfo
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
 entries, http, released_orders, releases, shops, stripes = (
@@ -30,6 +32,7 @@ BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'sto
          {'id': 3, 'title': '吾輩は猫である', 'topic': '小説', 'cost': 0, 'stock': 5},
          {'id': 70000, 'title': 'Never sold', 'topic': 'ds', 'cost': 10_000_000_000, 'stock': 0}]
 HOURS_OF_RETENTION = 24
+TIME_ZONE = 'Europe/Berlin'
 LEVEL_MAX = 'BOOKSTORED_CONSENSUS_FEATURE_LEVEL_MAX'
 CHECKOUT = ['--checkout.payment=later,stripe', '--checkout.delivery=post 3.90 DE', '--checkout.tax=books 7',
             '--checkout.url=https://books.example']
@@ -55,6 +58,8 @@ class Story:
         self.has_checkouts = 22 in releases.COMMANDS[folder.name]['catalog']
         self.has_settings = 29 in releases.COMMANDS[folder.name]['catalog']
         self.has_counter = 36 in releases.COMMANDS[folder.name]['catalog']
+        self.has_cards = 40 in releases.COMMANDS[folder.name]['catalog']
+        self.holds_cards = 41 in releases.COMMANDS[folder.name]['catalog']
         self.office: dict[str, Any] = {}    # see Office.use()
         self.has_journal = folder.name not in ('c3dabca', 'ce5ceac')
         self.purchases: list[dict[str, Any]] = []
@@ -86,8 +91,8 @@ class Story:
         assert answer.status == status, answer.text
         self.purchases.append({'key': key, 'lines': lines, 'status': status, 'answer': answer.json()})
 
-    def change(self, method: str, target: str, body: dict[str, Any], status: int) -> None:
-        key = f'change-{len(self.changes)}'
+    def change(self, method: str, target: str, body: dict[str, Any], status: int, key: str = '') -> None:
+        key = key or f'change-{len(self.changes)}'
         answer = http.request(self.shop.frontend().address, method, target, body, {'Idempotency-Key': key})
         assert answer.status == status, answer.text
         self.changes.append({'key': key, 'method': method, 'target': target, 'body': body, 'status': status,
@@ -243,6 +248,8 @@ class Checkouts:
         address = self.shop.frontend().address
         answer = shops.wait_until(lambda: (sent := http.request(address, method, target, body, headers)).status != 503
                                   and sent)
+        if answer.status == 409 and answer.json().get('questions') == ['incomplete-invoice'] and '?' not in target:
+            return self.send(method, f'{target}?confirm=incomplete-invoice', body)
         assert answer.status < 300, f'{target}: {answer.text}'
         return answer.body and answer.json()
 
@@ -308,10 +315,21 @@ class Checkouts:
         if self.story.has_settings:
             Office(self).use(days + 2)
         self.restart(0)
+        if self.story.holds_cards:
+            self.hold_cards()
+
+    def hold_cards(self) -> None:
+        """Each recovery holds all cards. In the end, only card 1 is released."""
+        self.story.recover_catalog()
+        shops.wait_until(lambda: self.send('GET', '/v1/gift-cards')['gift_cards'][0].get('held'))
+        self.send('POST', '/v1/gift-card-releases')
+        self.story.recover_catalog()
+        shops.wait_until(lambda: self.send('GET', '/v1/gift-cards')['gift_cards'][0].get('held'))
+        self.send('POST', '/v1/gift-cards/1/movements?confirm=restored-card', {'amount': -300, 'reason': 'Spent'})
 
 
 class Office:
-    """The additions of feature levels 10 to 14."""
+    """The additions of feature levels 10 to 15."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send
@@ -326,7 +344,7 @@ class Office:
         self.send('DELETE', '/v1/pages/removed')
         self.send('PATCH', '/v1/settings', {
             'name': 'Bücher & Co', 'seller': ['A seller', 'Straße 2'], 'email': 'shop@books.example', 'phone': '0123',
-            'tax_number': 'DE123', 'bank_details': ['IBAN DE00'], 'notice': 'A notice', 'time_zone': 'Europe/Berlin',
+            'tax_number': 'DE123', 'bank_details': ['IBAN DE00'], 'notice': 'A notice', 'time_zone': TIME_ZONE,
             'logo': logo, 'colour': '#1f5c54', 'welcome': '*Hello*', 'picks': [2, 1], 'new_arrivals': 3,
             'deliveries': [{'name': 'pickup', 'price': 0},
                            {'name': 'post', 'label': 'Book post', 'price': 390, 'free_from': 3000, 'days': '2–4',
@@ -366,7 +384,7 @@ class Office:
                                             'redirects': [{'from': '/products/emma', 'to': '/?book=2'}]})
         self.send('POST', '/v1/staff', {'name': 'owner', 'role': 'owner', 'email': 'owner@books.example'})
         order = self.checkouts.order('adjusted', ('adjustments', {'item': 1, 'amount': -50, 'reason': 'dented'}))
-        day = self.send('GET', order)['at'][:10]
+        day = str(datetime.fromisoformat(self.send('GET', order)['at']).astimezone(ZoneInfo(TIME_ZONE)).date())
         self.send('POST', f'{order}/payment', {'amount': 838, 'date': day})
         self.send('POST', f'{order}/cancellation', {'refund': 'later'})
         self.send('POST', '/v1/books', {'id': 5, 'title': 'Next spring', 'topic': 'gs', 'cost': 900, 'stock': 0,
@@ -500,6 +518,75 @@ class Office:
         self.send('POST', '/v1/stock-changes', {'changes': [{'item': 12, 'delta': 2}]})
         self.send('POST', f'/v1/orders/{school}/shipment')
 
+    def value_deliveries(self) -> None:
+        self.send('POST', '/v1/books', {'id': 13, 'title': 'Billed', 'topic': 'gs', 'cost': 2140, 'stock': 0})
+        for reason, line in (('R-2', {'delta': 3, 'purchase_total': 1000}),
+                             ('R-3', {'delta': 5, 'purchase_price': 1200}),
+                             ('Free', {'delta': 2, 'purchase_price': 0})):
+            self.send('POST', '/v1/stock-changes', {'delivery': True, 'reason': reason,
+                                                    'changes': [{'item': 13, **line}]})
+        oldest = self.send('GET', '/v1/books/13/deliveries')['deliveries'][-1]['delivery']
+        self.send('POST', '/v1/supplier-returns', {'supplier': 'Quay',
+                                                   'lines': [{'item': 13, 'quantity': 2, 'delivery': oldest}]})
+
+        self.send('POST', '/v1/books', {'id': 14, 'title': 'Puzzle', 'topic': 'gs', 'cost': 500, 'stock': 0,
+                                        'sku': 'PZ-1'})
+        self.send('POST', '/v1/book-batches?confirm=purchase-price', {'purpose': 'delivery', 'books': [
+            {'sku': '4005556123456', 'former_sku': 'PZ-1', 'stock': 3, 'purchase_total': 2000}]})
+        self.send('POST', '/v1/books', {'id': 15, 'title': 'Donated', 'topic': 'gs', 'cost': 500, 'stock': 4,
+                                        'purchase_price': 0})
+
+    def import_cards(self) -> None:
+        """Makes the cards 2 to 4."""
+        for balance, update in ((1000, False), (1100, True)):
+            self.send('POST', '/v1/gift-card-batches', {'update': update, 'gift_cards': [
+                {'code': 'IMPORTED-AND-KEPT', 'balance': balance}, {'code': 'IMPORTED-AND-USED', 'balance': 700}]})
+        self.send('POST', '/v1/checkouts', {'lines': [{'item': 1}], 'delivery': 'pickup',
+                                            'gift_card': 'IMPORTED-AND-USED', 'expected_gift_card': 249})
+        self.send('POST', '/v1/sales', {'gift_cards': [{'code': 'FIRST-CODE', 'amount': 900, 'new': True}],
+                                        'payments': [{'method': 'cash'}]})
+        for code in ('SECOND-CODE', 'THIRD-CODE'):
+            self.send('POST', '/v1/gift-cards/4/replacement', {'code': code})
+
+    def leave_refusals(self) -> None:
+        """The cause of each refusal goes away, so only its key can refuse the request again."""
+        change = self.checkouts.story.change
+        self.send('POST', '/v1/books', {'id': 16, 'title': 'Refused', 'topic': 'gs', 'cost': 900, 'stock': 0})
+        change('POST', '/v1/checkouts', {'lines': [{'item': 16}], 'delivery': 'pickup'}, 409,
+               'the-key-of-a-refused-checkout')
+        self.send('PATCH', '/v1/books/16', {'delta': 2})
+        change('POST', '/v1/sales', {'lines': [{'item': 16}], 'code': 'Autumn', 'payments': [{'method': 'cash'}]}, 422,
+               'the-key-of-a-refused-code')
+        self.send('PATCH', '/v1/settings', {'codes': [*self.send('GET', '/v1/settings')['codes'],
+                                                      {'code': 'Autumn', 'amount': 100}]})
+
+    def use_level_15(self) -> None:
+        self.value_deliveries()
+        self.import_cards()
+        self.leave_refusals()
+        change = self.checkouts.story.change
+        change('POST', '/v1/gift-cards', {'code': '9780131103627', 'amount': 100}, 409)
+        change('POST', '/v1/orders', {'lines': [{'item': 10, 'quantity': 1}]}, 409)     # under an embargo
+
+        self.send('POST', '/v1/tills/back/closings', {'counted': 20000, 'left': 5000})
+        change('POST', '/v1/tills/back/movements', {'amount': -50000}, 409)
+        self.send('POST', '/v1/tills/Back/movements', {'amount': -1000})
+
+        self.send('PATCH', '/v1/settings', {'prices': 'without-tax'})
+        self.sell({'lines': [{'item': 16}]}, ('invoices', None))
+        self.send('PATCH', '/v1/settings', {'prices': 'with-tax'})
+
+        shipped = ('invoices', None), ('payment', None), ('shipment', None)
+        for name, step in (('owed', ('returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 249})),
+                           ('raised', ('adjustments', {'item': 1, 'amount': -50, 'refund': {}}))):
+            order = self.checkouts.order(name, *shipped, step)
+            self.send('DELETE', f'{order}/refunds/{self.send("GET", order)["refunds"][0]["id"]}')
+
+        early = self.send('POST', '/v1/checkouts', {'lines': [{'item': 10}], 'delivery': 'pickup',
+                                                    'customer': {'name': 'Impatient'}})
+        order = f'/v1/orders/{early["order"]}'
+        self.send('POST', f'{order}/withdrawal', key=self.send('GET', order)['key'])
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
@@ -513,15 +600,17 @@ class Office:
             self.use_level_12()
         if self.checkouts.story.has_counter:
             self.use_level_13()
-        if self.checkouts.story.folder.name == 'level14':
+        if self.checkouts.story.has_cards:
             self.use_level_14()
+        if self.checkouts.story.holds_cards:
+            self.use_level_15()
         shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
         self.send('POST', '/v1/mails/retry')
 
 
 def use_every_command(story: Story) -> None:
     if story.has_journal:
-        story.environment[LEVEL_MAX] = '13' if story.folder.name == 'level14' else '5'
+        story.environment[LEVEL_MAX] = {'level14': '13', 'level15': '14'}.get(story.folder.name, '5')
     story.start(*story.shop.processes.values())
     story.wait_whole()
     story.buy('forgotten', (1, 1))
@@ -581,7 +670,7 @@ def make_stopped_shop(story: Story) -> None:
     before = json.loads((story.folder / 'backup.json').read_text())
     story.purchases = before['purchases']
     story.office = {name: before[name] for name in ('images', 'tokens') if name in before}
-    if story.folder.name == 'level14':      # the restore ends all sign-ins
+    if story.has_cards:     # the restore ends all sign-ins
         story.office['tokens'] = {}
     for role in ('catalog', 'order'):
         story.ctl('restore', story.folder / 'backup.shop', story.shop[role, 0].data, f'--role={role}')

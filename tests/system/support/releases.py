@@ -23,6 +23,7 @@ COMMANDS['level12'] = COMMANDS['level11']
 COMMANDS['level13'] = {**COMMANDS['level12'], 'catalog': set(range(1, 38)) - {15}}
 # That shop began at level 13, so it never sent ConfirmSales or RecordOrder.
 COMMANDS['level14'] = {'catalog': set(range(1, 41)) - {5, 15}, 'order': set(range(2, 13)) - {6}}
+COMMANDS['level15'] = {**COMMANDS['level14'], 'catalog': set(range(1, 42)) - {5, 15}}
 # The log has a command that limits the memory only if that limit is not the default.
 SETTINGS = {release: '' if release == 'c3dabca' else '[shop]\nremembered-mb = 64\n' for release in COMMANDS}
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from support import releases
 from support.entries import explained_journal, read, types
-from support.released_orders import accounts_of, send, without_later_members
+from support.released_orders import accounts_of, attempt, ledger_of, send, without_later_members
 from support.releases import RELEASES, books_of, orders_of
 from support.schemas import mismatches
 from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, Shop, wait_until
@@ -100,6 +100,7 @@ class Ce5ceac(ReleaseTest):
     """Its data opens as it is."""
     release = 'ce5ceac'
     opening = ['stock.opened'] * 6      # the entries that a restored backup needs
+    level_without_a_host = 14
 
     def unpacked(self, name):
         shop = self.enterContext(Shop(catalogs=2, orders=3, frontends=1,
@@ -136,7 +137,7 @@ class Ce5ceac(ReleaseTest):
             self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders)
             if name == 'stopped' and (RELEASES / self.release / 'accounts.json').exists():
                 self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
-            wait_until(lambda shop=shop: levels_of(shop) == [14, 14], what='level 14')
+            wait_until(lambda shop=shop: levels_of(shop) == [self.level_without_a_host] * 2, what='the level')
             for process in dead:
                 process.start()
             shop.wait_settled()
@@ -259,7 +260,7 @@ class Level10(Level9):
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
         self.assertCountEqual(set(numbers), numbers)
-        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2}.get(self.release, 6)]
+        kept = shown['answers']['/v1/imports']['imports'][-2]
         undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
         self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
         return new_types
@@ -326,12 +327,13 @@ class Level14(Level13):
     """It has purchase prices, an embargo, and a withdrawn order whose last return has also lowered the shipping."""
     release = 'level14'
     opening = ['gift_cards.held']
+    on_cards = 2500
 
     def check_shop(self, shop, shown, later_keys=()):
         valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
         self.assertEqual((5, 5 * (2 * 1000 + 8 * 1200) // 10), (valued['copies'], valued['value']))
         self.assertEqual(13800, read(shop, '/v1/tills/side')['expected'])
-        self.assertEqual(2500, read(shop, '/v1/gift-cards')['outstanding'])
+        self.assertEqual(self.on_cards, read(shop, '/v1/gift-cards')['outstanding'])
         new_types = super().check_shop(shop, shown, later_keys)
         early, = read(shop, '/v1/orders?needs=embargo')['orders']
         self.assertEqual(('2099-02-01', '2099-02'), (early['embargo'], early['pay_by'][:7]))
@@ -354,6 +356,60 @@ class Level14(Level13):
                 self.assertEqual(shown[role]['digest'], process.get('/heartbeat').json()['digest'], process.name)
             for process in processes:
                 process.kill()
+
+
+class Level15(Level14):
+    """It has imported and held cards, line totals, free copies, a till's first cash, and undone refunds.
+    Its `changes` have remembered refusals."""
+    release = 'level15'
+    level_without_a_host = 15
+    balances = [2500 - 300, 1100, 700 - 249, 900]
+    on_cards = sum(balances)
+
+    def check_shop(self, shop, shown, later_keys=()):
+        self.check_values(shop)
+        self.check_money(shop)
+        new_types = super().check_shop(shop, shown, later_keys)
+        # Only the killed shop has later keys. In the others, a restore has held card 1 again.
+        self.check_cards(shop, first_is_held=not later_keys)
+        send(shop, 'PATCH', '/v1/books/16', delta=1)
+        for change in shown['changes']:
+            if change['key'].startswith('the-key-of-a-refused'):    # a new key succeeds
+                send(shop, change['method'], change['target'], **change['body'])
+        return new_types
+
+    def check_values(self, shop: Shop) -> None:
+        rows = {row['item']: (row['copies'], row.get('value')) for row in read(shop, '/v1/reports/stock')['rows']}
+        self.assertEqual([(8, 8 * (1000 + 5 * 1200) // 10), (3, 2000), (4, 0)], [rows[item] for item in (13, 14, 15)])
+        self.assertEqual(1200, read(shop, '/v1/books/13/supply')['purchase_price'])
+        newest = read(shop, '/v1/supplier-returns')['supplier_returns'][0]
+        line, = read(shop, f'/v1/supplier-returns/{newest["number"]}')['lines']
+        self.assertEqual(('R-2', round(2 * 1000 / 3)), (line['reason'], newest['credit']))
+
+    def check_money(self, shop: Shop) -> None:
+        till = read(shop, '/v1/tills/back')
+        closing = read(shop, f'/v1/tills/back/closings/{till["last_closing"]}')
+        self.assertEqual((5000 - 1000, 20000 - 5000), (till['expected'], closing['to_bank']))
+        postings = [posting for transaction in ledger_of(shop) for posting in transaction['postings']]
+        self.assertIn({'account': 'equity:opening', 'amount': -20000}, postings)
+        for name, total, balance in (('owed', 888, -249), ('raised', 888, 0)):
+            order, = read(shop, f'/v1/orders?email={name}@example.org')['orders']
+            self.assertEqual((total, balance, 0), (order['total'], order['balance'], order['refunded']), order)
+        withdrawn, = read(shop, '/v1/orders?q=Impatient')['orders']
+        self.assertEqual('cancelled', withdrawn['status'])
+
+    def check_cards(self, shop: Shop, first_is_held: bool) -> None:
+        cards = read(shop, '/v1/gift-cards')['gift_cards']
+        self.assertEqual(self.balances, [card['balance'] for card in cards])
+        self.assertEqual([first_is_held, True, True, True], [card.get('held', False) for card in cards])
+        for code in ('FIRST-CODE', 'SECOND-CODE'):
+            self.assertIn('card-code', attempt(shop, 'POST', '/v1/gift-cards', code=code, amount=100).text)
+        self.assertEqual(204, attempt(shop, 'POST', '/v1/gift-card-releases').status)
+        for balances, results in (((1100, 700), ['same', 'same']), ((1, 1), ['differs', 'used'])):
+            batch = [{'code': f'IMPORTED-AND-{name}', 'balance': balance}
+                     for name, balance in zip(('KEPT', 'USED'), balances)]
+            imported = send(shop, 'POST', '/v1/gift-card-batches', gift_cards=batch)
+            self.assertEqual(results, [card['result'] for card in imported['results']])
 
 
 class C3dabca(ReleaseTest):

@@ -30,14 +30,14 @@ void check_replay(base::StateMachine& machine, const std::filesystem::path& file
 TEST_CASE("the catalog's log of each release replays as it did", "[shop][replay]") {
     CatalogState state;
     const char* release = GENERATE("ce5ceac", "level6", "level7", "level8", "level9", "level10", "level11",
-                                   "level12", "level13", "level14", "rising", "cards");
+                                   "level12", "level13", "level14", "level15", "rising", "cards");
     check_replay(state, releases / release / "catalog.commands");
 }
 
 TEST_CASE("the order group's log of each release replays as it did", "[shop][replay]") {
     OrderState state;
     const char* release = GENERATE("ce5ceac", "level6", "level7", "level8", "level9", "level10", "level11",
-                                   "level12", "level13", "level14");
+                                   "level12", "level13", "level14", "level15");
     check_replay(state, releases / release / "order.commands");
 }
 
