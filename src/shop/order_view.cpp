@@ -1,4 +1,4 @@
-// The state of an order as its entries make it.
+// Builds the state of an order from its journal entries.
 
 #include <algorithm>
 

@@ -61,7 +61,7 @@ struct ShopRow {
     EntryNumber packed_from{};
     ItemId conditions_from{};
     bool level_12 = false, knows_awaited = false, level_13 = false, level_14 = false, level_15 = false;
-    EntryNumber cards_held{}; ///< the entry gift_cards.held; 0: no card is held
+    EntryNumber cards_held{}; ///< the number of the entry gift_cards.held; 0: no card is held
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -125,8 +125,8 @@ inline Book with_numbers_of(Book book, const Book& numbers) {
 //     refused    "<item> x <quantity>", then ", <stock> left" for an item with insufficient stock, or
 //                ", unknown" for an item that does not exist; or in each line " @ <cost>" when the total had
 //                changed, and from level 13 on " of <total>" at the end of the first line
-// A change, or any other refusal of a checkout or a purchase, has one line,
-// "request <hash>: ", then
+// A change, or any other refusal of a checkout or a purchase, is one line. It begins with "request <hash>: "
+// and continues with one of:
 //     made       "<item> x <stock> @ <cost>, version <change number>", then perhaps ", reserved <copies>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
 //     any other  "bytes <its encoding in hexadecimal>"

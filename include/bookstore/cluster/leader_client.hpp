@@ -32,7 +32,7 @@ public:
     boost::asio::awaitable<base::result<std::string>> call(rpc::Method method, std::string request,
                                                            base::TimePoint deadline, Repeat repeat);
 
-    /// This member leads, according to its heartbeat or its announcement. Wakes the waiting calls.
+    /// Records the leader that a heartbeat or an announcement has named, and wakes the waiting calls.
     void set_leader(const net::Endpoint& leader);
     /// The members have changed. Calls in progress continue with the new ones.
     void set_group(Group group);

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Leases of frontends on cached answers, pure: the leader's table and the frontend's own lease.
-/// tests/model/leases.pml and takeover.pml are this protocol, with the same names. Each end uses its own
+/// tests/model/leases.pml and takeover.pml model this protocol and use the same names. Each end uses its own
 /// monotonic clock; only durations are sent.
 ///
 /// Invariants, whatever messages are lost, delayed or repeated:
@@ -92,8 +92,9 @@ public:
     /// renewal, and so drops its cache. Leases stay valid, so no write waits for this.
     void bump_epoch();
 
-    /// Since a request of `who` came, a majority has confirmed this leader in `term`, and `who` has answered
-    /// at its frontend's address. It now holds that id, in place of any other session, until the term ends.
+    /// Makes `who` the only admitted session of its frontend until the term ends. Call this only if, after a
+    /// request of `who` arrived, a majority has confirmed this leader in `term` and `who` has answered at its
+    /// frontend's address.
     void admit(FrontendSession who, std::uint64_t term);
     bool is_admitted(FrontendSession who) const;
     /// The kernel has reported the end of `who`'s process. Its lease ends at once, and it gets no other.
@@ -104,10 +105,14 @@ public:
     /// The leader has called `who`, which is on probation. `took`: until the answer; nothing: there was none.
     void probed(FrontendSession who, std::optional<base::Duration> took, base::TimePoint now);
 
-    /// The caller checks is_admitted() first. Registers `who`, or renews its lease while that is unbroken in
-    /// this term. `known_term`: of its current registration; a later term than ours means that we are
-    /// deposed. `fence`: the last index proposed or announced. `authority`: the end of this leader's own
-    /// lease (Raft::lease_until()); nothing is granted at or after it. `now`: read before the grant is sent.
+    /// Registers `who`, or renews its lease if that has not lapsed in this term. The caller checks
+    /// is_admitted() first.
+    /// - `known_term`: the term of its current registration. A later term than ours means that we are
+    ///   deposed.
+    /// - `fence`: the last index proposed or announced.
+    /// - `authority`: the end of this leader's own lease (Raft::lease_until()). Nothing is granted from then
+    ///   on.
+    /// - `now`: must be read before the grant is sent.
     std::optional<LeaseGrant> ask(FrontendSession who, std::uint64_t known_term, std::uint64_t fence,
                                   base::TimePoint now, base::TimePoint authority);
 
@@ -152,7 +157,7 @@ private:
     base::TimePoint predecessor_until_{};
     std::set<unsigned> registered_;              ///< frontends that have registered in this term
     std::map<unsigned, std::uint64_t> admitted_; ///< the session of each frontend, in this term
-    std::map<unsigned, std::uint64_t> dead_;     ///< the last session of each frontend that has died
+    std::map<unsigned, std::uint64_t> dead_;     ///< for each frontend, the last session that died
     std::map<FrontendSession, Lease> leases_;
 };
 

@@ -151,8 +151,8 @@ struct ShownOrder : shop::OrderView {
     std::vector<std::int64_t> adjustable = {}, repayable = {};
     bool overdue = false;                        ///< for the staff: see is_overdue()
     std::vector<shop::Payment> refunded_to = {}; ///< shop::refunds_by_way()
-    /// For the staff: shop::payouts_of_void(), while an undo would void the sale, and in the answer to that
-    /// undo.
+    /// For the staff: the money to give back if the sale is voided (shop::payouts_of_void()). It is set while
+    /// the action "undo" would void the sale, and in the answer to that action.
     std::vector<shop::Payment> give_back = {};
     std::vector<std::string> undoable_refunds = {}; ///< for the staff: shop::undoable_refunds()
     static constexpr auto fields() {

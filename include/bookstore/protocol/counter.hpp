@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The documents of a sale at the counter that name gift cards.
+/// The JSON documents that refer to gift cards in a sale at the counter.
 
 #include <bookstore/protocol/json.hpp>
 

@@ -91,7 +91,7 @@ public:
     const std::vector<net::Endpoint>& of(cluster::Role role) const;
     /// The latest address of a process that exists or has existed. The reference stays valid.
     const net::Endpoint& address(cluster::Role role, unsigned id) const;
-    /// "catalog-1". The address itself if no process has it.
+    /// Returns the name of the process at `address`, such as "catalog-1", or the address if there is none.
     std::string name_of(const net::Endpoint& address) const;
     /// Empty for a slot without a process.
     net::Endpoint address_of_slot(cluster::Role group, unsigned slot) const;

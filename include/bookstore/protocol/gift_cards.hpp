@@ -67,7 +67,7 @@ struct CardHistory : shop::GiftCard {
     }
 };
 
-/// ISBNs and SKUs. The answer has those that a book or goods have.
+/// A list of ISBNs and SKUs. The answer of find_book_codes keeps only the codes of known books or goods.
 struct BookCodes {
     std::vector<std::string> codes;
     static constexpr auto fields() { return list(&BookCodes::codes); }
@@ -122,7 +122,7 @@ struct NewCardMovement {
 namespace method {
 inline constexpr Method<FindCards, CardPage> find_cards{0x100d, Callee::catalog};
 inline constexpr Method<BookCodes, BookCodes> find_book_codes{0x100e, Callee::catalog};
-// Order servers answer nothing while `ledger.db` catches up; the caller asks again.
+// Order servers return nullopt while `ledger.db` catches up; the caller asks again.
 inline constexpr Method<ReadCard, std::optional<CardHistory>> read_card{0x2072, Callee::orders};
 } // namespace method
 

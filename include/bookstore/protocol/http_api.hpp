@@ -49,7 +49,7 @@ struct Confirmation {
     void read(http::Parameters& given);
 };
 
-/// ?dry_run=1 only previews a batch of an import.
+/// With ?dry_run=1, a batch of an import is only previewed.
 struct DryRun {
     bool dry_run = false;
     void read(http::Parameters& given) { given.flag("dry_run", dry_run); }

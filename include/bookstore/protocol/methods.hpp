@@ -178,9 +178,11 @@ inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee
 inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
 /// Asks another frontend to call Stripe. Fails with Errc::unreachable if that one cannot connect either.
 inline constexpr Method<StripeCall, StripeAnswer> call_stripe{0x3060, Callee::process};
-/// One-way, from a frontend to all other processes: the FrontendRun that those on its host should watch.
+/// One-way, from a frontend to all other processes. Sends its FrontendRun, so that the processes on the same
+/// host can watch for its end.
 inline constexpr rpc::Method frontend_runs{0x3070};
-/// One-way, from a witness to the members of the catalog: the FrontendRun whose process has ended.
+/// One-way, to the catalog's members from a witness (a process that watches a frontend on its own host).
+/// Sends the FrontendRun whose process has ended.
 inline constexpr rpc::Method frontend_died{0x3071};
 } // namespace method
 

@@ -145,8 +145,8 @@ struct NewTaxClass {
     }
 };
 
-/// Whether `text` is an ISBN's 13 digits, perhaps with 2 or 5 more. Some parcels and gift cards have numbers
-/// of 10 digits, so an ISBN of that length counts only with hyphens.
+/// Whether `text` is a 13-digit ISBN, optionally with an add-on of 2 or 5 digits. A 10-digit ISBN counts only
+/// if it has hyphens, because some parcels and gift cards also have 10-digit numbers.
 inline bool is_book_barcode(std::string_view text) {
     const bool has_digits_only = text.find_first_not_of("0123456789") == std::string_view::npos;
     if (has_digits_only && (text.size() == 15 || text.size() == 18)) text = text.substr(0, 13);

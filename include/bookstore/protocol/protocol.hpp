@@ -161,7 +161,7 @@ struct InvalidationAnswer {
     static constexpr auto fields() { return list(field(&InvalidationAnswer::session, {.fixed = true})); }
 };
 
-/// One run of a frontend's process.
+/// Identifies a frontend's process from its start to its end.
 struct FrontendRun {
     std::uint32_t frontend = 0;
     std::uint64_t session = 0;
@@ -170,7 +170,8 @@ struct FrontendRun {
     }
 };
 
-/// Frontends register with this leader now, and calls that wait for a leader go on.
+/// Announces a new catalog leader. Frontends register with it at once, and calls that wait for a leader
+/// continue.
 struct NewLeader {
     std::uint64_t term = 0;
     std::uint32_t slot = 0; ///< in the catalog group
@@ -201,7 +202,7 @@ struct PurchaseAnswer {
         /// batch.
         repeated,
         total_changed,
-        /// A book may be under an embargo. The caller sends purchase_command() with the day.
+        /// A book may be under an embargo. The caller must send purchase_command() with the shop's day.
         needs_day,
     };
     friend constexpr auto levels_of(Result) { return std::array{1u, 1u, 1u, 1u, 1u, 5u, 15u}; }
@@ -218,7 +219,8 @@ struct PurchaseAnswer {
 
 /// `day`: see shop::Sell.
 shop::CatalogCommand purchase_command(const Purchase& purchase, base::WallTime at, shop::ShopDay day = {});
-/// Takes the lines out of `outcome`, and the key out of `purchase` if it has bought.
+/// Builds the answer. If the purchase succeeded, moves the lines out of `outcome` and the key out of
+/// `purchase`.
 base::result<PurchaseAnswer> purchase_answer(Purchase& purchase, shop::CatalogOutcome& outcome);
 
 /// A batch. Each purchase has its own outcome.

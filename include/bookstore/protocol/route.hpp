@@ -15,7 +15,7 @@
 ///     any other record, or OrEmpty<record>     the body, as JSON
 ///     shop::ChangeTerms                        Idempotency-Key, If-Match, If-None-Match and Bookstore-Till
 ///     Checked<input>                           any of these; the handler decides when to refuse it
-///     Answers<record, status>                  nothing; it declares the answer, and makes it
+///     Answers<record, status>                  no input; declares the answer's type and builds the reply
 ///
 /// docs/openapi.json takes the parameters, the body and the answer from these arguments.
 ///
@@ -60,8 +60,8 @@ struct Reply : Rejection {
 };
 using Handling = boost::asio::awaitable<Reply>;
 
-/// Declares the JSON of a handler's successful answer. A handler that passes on JSON from elsewhere leaves
-/// this argument without a name.
+/// Declares the JSON of a handler's successful answer; the handler calls it to build that answer. A handler
+/// that only forwards JSON from elsewhere leaves this parameter unnamed.
 template <record::Record Document, int Status = 200>
 struct Answers {
     static void declare(http::Documents& documents) {

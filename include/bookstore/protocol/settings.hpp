@@ -97,8 +97,8 @@ inline const shop::Settings& settings_of(const cluster::Config& config, const sh
 
 /// The seller for an invoice that is issued `now`.
 shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now);
-/// shop::Issuer::asks for a step of the staff that issues an invoice to `recipient`. Null: the step cannot
-/// name one.
+/// Whether the staff must still confirm an invoice that lacks details of the seller or of `recipient`. The
+/// result goes into shop::Issuer::asks. `recipient` is null if the request cannot name one.
 bool needs_invoice_question(const shop::Settings& settings, const shop::Billing* recipient,
                             shop::Questions confirmed);
 /// Whether payments with Stripe move no money.

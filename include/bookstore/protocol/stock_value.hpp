@@ -120,7 +120,7 @@ struct ReadReturns {
     bool decodable() const { return limit >= 1 && limit <= base::limits::page_books_max; }
 };
 
-/// The answer has the lines whose delivery is not one of their book.
+/// The answer of find_unknown_deliveries keeps only the lines whose `delivery` did not deliver their book.
 struct SentBackLines {
     std::vector<shop::SentBackLine> lines;
     static constexpr auto fields() { return list(&SentBackLines::lines); }
@@ -144,7 +144,7 @@ struct BookDelivery {
     shop::EntryNumber delivery{};
     base::WallTime at{};
     std::int64_t copies = 0;
-    std::optional<std::int64_t> price = {}, total = {}; ///< of one copy, and of all
+    std::optional<std::int64_t> price = {}, total = {}; ///< per copy, and for all copies
     std::string reason = {}, day = {};
     static constexpr auto fields() {
         using D = BookDelivery;
@@ -331,7 +331,7 @@ struct Suppliers {
 };
 
 namespace method {
-// Order servers answer nothing while `ledger.db` catches up; the caller asks again.
+// Order servers return nullopt while `ledger.db` catches up; the caller asks again.
 inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a, Callee::orders};
 inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
     0x206b, Callee::orders};

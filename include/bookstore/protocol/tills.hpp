@@ -76,7 +76,8 @@ struct Till {
     std::vector<TillMovement> movements = {};
     std::vector<shop::InvoiceTax> tax = {}; ///< of the takings less the refunds
     std::vector<TillVoid> voids = {};
-    std::int64_t last_closing = 0; ///< its number; 0: there is none of level 15
+    /// The number of the latest closing; 0 if the till has not been closed at feature level 15 or later.
+    std::int64_t last_closing = 0;
     static constexpr auto fields() {
         using T = Till;
         return list(field("name", &T::name), field("open", &T::is_open),
@@ -159,7 +160,7 @@ struct NewClosing {
 } // namespace json
 
 namespace method {
-// Order servers answer nothing while `ledger.db` catches up; the caller asks again.
+// Order servers return nullopt while `ledger.db` catches up; the caller asks again.
 inline constexpr Method<ReadTills, std::optional<Tills>> read_tills{0x2070, Callee::orders};
 inline constexpr Method<ReadClosings, std::optional<ClosingPage>> read_closings{0x2071, Callee::orders};
 } // namespace method

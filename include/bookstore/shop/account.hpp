@@ -174,8 +174,9 @@ struct Issuer {
     std::vector<std::string> bank_details = {};
     std::string locale = {}, time_zone = {};
     std::int64_t utc_offset_seconds = 0; ///< of the shop's time zone at New Year, when a series ends
-    /// Only in a command: the invoice would be incomplete, and the staff has not confirmed that. The catalog
-    /// asks after it has looked up the key, so that a repeated request gets its first answer.
+    /// Set only in a command: the invoice would be incomplete, and the staff has not confirmed that. The
+    /// catalog asks for confirmation only after it has looked up the idempotency key, so that a repeated
+    /// request gets its original answer.
     bool asks = false;
     static constexpr auto fields() {
         constexpr record::Rules text{.optional = true, .free_text = true};
@@ -237,8 +238,9 @@ struct Invoice {
     std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
     std::string place = {}; ///< OrderView::tax_place() of its figures
     bool outdated = false;  ///< the customer was corrected later; set only in the order's copy
-    bool adds_tax = false;  ///< issued from level 15 on with tax on top: its text says so
-    bool erased = false;    ///< it has no recipient, nor the order a customer; only frontends set it
+    bool adds_tax = false;  ///< the invoice says that tax is added to the prices; from level 15 on
+    /// The personal data was erased, so the invoice has no recipient to show. Only frontends set this.
+    bool erased = false;
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),

@@ -49,7 +49,7 @@ inline constexpr record::Rules orderable_rules{.min = 0, .max = amount_max, .sin
 inline constexpr record::Rules supply_rules{.min = 0, .max = amount_max, .since = 13, .optional = true};
 inline constexpr record::Rules supplier_rules{.max = 200, .since = 13, .optional = true};
 inline constexpr record::Rules purchase_rules{.min = 0, .max = amount_max, .since = 14, .optional = true};
-/// The sum that all copies of a line have cost, without tax.
+/// The total purchase cost of all copies of a line, without tax.
 inline constexpr record::Rules purchase_total_rules{
     .min = 0, .max = amount_max, .since = 15, .optional = true};
 /// A percentage off the list price without tax, such as "42" or "42.5".

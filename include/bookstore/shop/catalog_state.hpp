@@ -246,7 +246,7 @@ public:
     /// any.
     CatalogOutcome quote(const SellAtCounter& sale) const;
     std::optional<CardStatus> find_card(const CardCode& code) const;
-    /// Whether a restore has held the cards, and no owner has released them all.
+    /// Whether gift cards are on hold after a restore. The hold lasts until an owner releases all cards.
     bool holds_cards() const;
     /// At most `limit` gift cards above `after`, by number; all, or those whose code ends in `last4`.
     std::vector<CardStatus> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;

@@ -12,7 +12,8 @@ namespace bookstore::shop {
 /// time zone. 0: the proposer has not given it.
 enum class ShopDay : std::int32_t {};
 
-/// The day of a plain purchase whose question `embargo` the staff has confirmed.
+/// A plain purchase uses this as its day once the staff has confirmed the question `embargo`, so that no
+/// embargo applies.
 inline constexpr ShopDay after_every_embargo{INT32_MAX};
 
 /// The day of `time` in `time_zone`.

@@ -40,9 +40,11 @@ struct NewCheckout {
     Quota quota = {};
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
-    /// The frontend refuses the request. The catalog only remembers that, unless the key has its checkout.
+    /// The frontend has refused the request. The catalog only remembers the refusal under the key, unless the
+    /// key already has a checkout.
     bool refused = false;
-    std::uint32_t rest_min = 0; ///< the least that a gift card or a discount may leave to pay, apart from 0
+    /// After a gift card or a discount, the amount left to pay must be 0 or at least this much.
+    std::uint32_t rest_min = 0;
     ShopDay day{};
     Questions confirmed{};
     PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version

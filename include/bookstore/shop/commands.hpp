@@ -65,8 +65,8 @@ struct Sell {
     std::string key;
     std::vector<Line> lines;
     base::WallTime at{};
-    /// Only for books that may be under an embargo. Without it, their outcome is NeedsConfirmation, which is
-    /// not remembered, and the frontend repeats the command with the day.
+    /// Needed only if a book may be under an embargo. If the day is then missing, the outcome is
+    /// NeedsConfirmation, which is not remembered, and the frontend repeats the command with the day.
     ShopDay day{};
     static constexpr auto fields() {
         return list(&Sell::key, field(&Sell::lines, lines_rules), &Sell::at,
@@ -257,9 +257,12 @@ struct ImportedBook : Book {
     bool keeps_cost = false;            ///< a known book keeps its cost
     std::uint64_t exported = 0;         ///< the book's version when the shop exported the row
     std::string purchase_discount = {}; ///< gives the purchase price of a row that has none
-    /// Values the copies in `stock`. It gives the purchase price, too, unless the row has one.
+    /// The total cost of the copies in `stock`. If the row has no purchase price, the price is derived from
+    /// this total.
     std::optional<std::int64_t> purchase_total = {};
-    std::string former_sku = {}; ///< replaces `sku`, a barcode, if only this one finds a book
+    /// The file's own SKU, if `sku` holds a barcode instead. The import uses it if the shop has a book with
+    /// this SKU and none with `sku`.
+    std::string former_sku = {};
     static constexpr auto fields() {
         // The index of a field is stored, so later fields of Book must follow the last one here.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +

@@ -105,7 +105,8 @@ struct ChangeTill {
     TillFacts till;
     std::string reason = {};
     ChangeTerms terms = {};
-    bool is_large = false; ///< compared with the drawer's cash, which the frontend has read from the ledger
+    /// The change is unusually large for the cash in the drawer. The frontend decides this from the ledger.
+    bool is_large = false;
     static constexpr auto fields() {
         return list(field("till", &ChangeTill::till), field("reason", &ChangeTill::reason, {.max = 200}),
                     &ChangeTill::terms, field(&ChangeTill::is_large, {.since = 15, .read_only = true}));
@@ -125,7 +126,7 @@ struct ChangeGiftCard {
     std::string reason = {};
     bool opening = false; ///< the new card comes from a former system
     ChangeTerms terms = {};
-    bool releases_all = false; ///< instead, ends the hold on all cards
+    bool releases_all = false; ///< ends the hold on all cards, instead of changing one card
     static constexpr auto fields() {
         using C = ChangeGiftCard;
         return list(&C::card, &C::code, field("amount", &C::amount, delta_rules),
@@ -137,7 +138,7 @@ struct ChangeGiftCard {
     record::Problem problem() const;
 };
 
-/// A card of a former system.
+/// A gift card from the system that the shop used before.
 struct ImportedCard {
     CardCode code = {};
     std::int64_t balance = 0;
@@ -147,12 +148,13 @@ struct ImportedCard {
     bool operator==(const ImportedCard&) const = default;
 };
 
-/// Adds the cards that the shop does not have, so a repetition adds no money. Outcome: CardsImported.
+/// Adds only the cards that the shop does not have yet, so repeating an import adds no money. Outcome:
+/// CardsImported.
 struct ImportGiftCards {
     static constexpr std::uint64_t feature_level = 15;
 
     std::vector<ImportedCard> cards;
-    bool update = false; ///< imported cards that were not used here take the given balance
+    bool update = false; ///< also sets the balance of cards that were imported earlier and not used since
     ChangeTerms terms = {};
     static constexpr auto fields() {
         using I = ImportGiftCards;

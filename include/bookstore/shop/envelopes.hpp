@@ -1,9 +1,10 @@
 #pragma once
 
 /// \file
-/// One command or one outcome of the catalog, for the processes that propose. CatalogCommand and
-/// CatalogOutcome have about 40 alternatives each, and every translation unit that copies or destroys one
-/// compiles them all. These two classes hide the variants, and keep their bytes.
+/// Wrappers for one command and one outcome of the catalog, for the processes that propose commands. They
+/// save compile time: CatalogCommand and CatalogOutcome have about 40 alternatives each, and every
+/// translation unit that copies or destroys such a variant compiles code for all of them. The wrappers hide
+/// the variants and use the same encoding.
 
 #include <memory>
 
@@ -16,7 +17,7 @@ namespace bookstore::shop {
 template <typename T, typename Variant>
 concept AlternativeOf = boost::mp11::mp_contains<Variant, T>::value;
 
-/// A command as the catalog's log has it.
+/// A command, encoded as in the catalog's log.
 class EncodedCommand {
 public:
     template <AlternativeOf<CatalogCommand> Command>
@@ -36,7 +37,7 @@ public:
     /// Has no value; Asio needs this for a coroutine that throws.
     Outcome() = default;
     explicit Outcome(CatalogOutcome&& outcome);
-    /// Errc::corrupt for bytes that are no outcome.
+    /// Returns Errc::corrupt if `bytes` is not a valid outcome.
     static base::result<Outcome> decode(std::string_view bytes);
 
     /// Null if the outcome is of another kind.

@@ -7,14 +7,14 @@
 
 namespace bookstore::shop {
 
-/// The part of a code that the shop keeps, and what the request knows about it.
+/// The parts of a gift card's code that the shop stores, and what the request says about the code.
 struct CardCode {
     static constexpr std::size_t length_min = 6, length_max = 64;
 
     std::string hash = {}, last4 = {};
-    // These two are only for a code that gets money.
+    // The next two fields apply only when money is added to a card.
     std::optional<bool> is_new = {}; ///< whether the clerk means a new card or a known one; nothing: either
-    bool finds_book = false; ///< a scan of the code finds a book or goods, so it cannot become a card's
+    bool finds_book = false;         ///< the code is also that of a book or goods, so no card may get it
     static constexpr auto fields() {
         return list(&CardCode::hash, &CardCode::last4, field(&CardCode::is_new, {.since = 15}),
                     field(&CardCode::finds_book, {.since = 15, .read_only = true}));
@@ -57,7 +57,8 @@ struct GiftCard {
     bool operator==(const GiftCard&) const = default;
 };
 
-/// A card as the catalog shows it. A held card is older than a restore, so its balance may be too high.
+/// A card as the catalog shows it. A card is `held` if it existed before a restore: the restore may have lost
+/// payments with it, so its balance may be too high.
 struct CardStatus : GiftCard {
     bool held = false;
     static constexpr auto fields() {

@@ -261,7 +261,7 @@ struct SupplyChange {
     bool operator==(const SupplyChange&) const = default;
 };
 
-/// The exact sum that a number of copies have cost. Free copies have one, too.
+/// The exact total cost of a number of copies. Free copies have a total of 0.
 struct LineTotal {
     std::int64_t copies = 1, total = 0;
     static constexpr auto fields() {
@@ -276,12 +276,12 @@ struct LineTotal {
     }
 };
 
-/// Copies that came at one price, which becomes the book's Book::purchase_price unless they are free.
+/// Copies that were bought at one price. That price becomes Book::purchase_price, unless the copies are free.
 struct PurchasedCopies {
     ItemId item{};
     std::int64_t quantity = 0; ///< in the correction of a delivery: the difference
     std::int64_t price = 0;
-    std::optional<LineTotal> line = {}; ///< values the copies, instead of `price`
+    std::optional<LineTotal> line = {}; ///< if set, gives the copies' value instead of `price`
     static constexpr auto fields() {
         using P = PurchasedCopies;
         return list(field("item", &P::item, item_rules), field("quantity", &P::quantity),
@@ -294,7 +294,7 @@ struct PurchasedCopies {
 
 /// Copies that go back to a supplier.
 struct SentBackLine : Line {
-    EntryNumber delivery{}; ///< the entry with which they came; 0: the ledger chooses one
+    EntryNumber delivery{}; ///< the entry that delivered the copies; 0: the ledger chooses one
     static constexpr auto fields() {
         return Line::fields() +
                list(field("delivery", &SentBackLine::delivery,
@@ -309,7 +309,8 @@ struct Purchasing {
     bool revalues = false;       ///< all copies of the book get its purchase price as their value
     std::string supplier = {};   ///< of supplier.returned
     bool clears_minimum = false; ///< of supplier.returned: sets Book::minimum of its books to 0
-    /// Of supplier.returned from level 15 on. An earlier return is credited at each book's last delivery.
+    /// The lines of supplier.returned, from level 15 on. A return of an earlier level is credited at the
+    /// price of each book's last delivery.
     std::vector<SentBackLine> sent_back = {};
     static constexpr auto fields() {
         using P = Purchasing;
@@ -332,7 +333,7 @@ struct TillFacts {
     bool bank = false;                                   ///< `amount` is a bank transfer, not an expense
     std::optional<std::int64_t> counted = {}, left = {}; ///< of till.closed
     bool after_gap = false; ///< of shop.restored: the journal may lack cash of any till
-    bool level_15 = false;  ///< the ledger applies that level's rules for names and closings
+    bool level_15 = false;  ///< the ledger applies level 15's rules for till names and closings
     static constexpr auto fields() {
         using T = TillFacts;
         constexpr record::Rules optional{.optional = true},

@@ -67,16 +67,18 @@ std::vector<std::int64_t> adjustable_amounts(const OrderView& order);
 std::vector<std::int64_t> repayable_amounts(const OrderView& order);
 /// The money that pages, papers and mails ask the customer for.
 std::int64_t amount_due(const OrderView& order);
-/// The order's deadline in the shop's time zone. The catalog moves `pay_by` by days of 24 hours, so a change
-/// to or from summer time leaves it up to an hour off the end of its day. This returns the end of that day.
+/// Returns the payment deadline, corrected for summer time in `time_zone`. A deadline is the end of a day,
+/// but the catalog moves `pay_by` in steps of 24 hours, so a clock change can shift it by up to an hour.
 std::optional<base::WallTime> deadline_in(const OrderView& order, const std::string& time_zone);
-/// Applies deadline_in() to `pay_by`, and to the invoices that are due then.
+/// Applies deadline_in() to `pay_by`, and to the invoices that are due at `pay_by`.
 void correct_deadline(OrderView& order, const std::string& time_zone);
-/// The money that has gone back: one sum for each method and each gift card. A failed refund does not count.
+/// Returns the refunded money, as one sum for each method and each gift card. Failed refunds do not count.
 std::vector<Payment> refunds_by_way(const OrderView& order);
-/// The same for the money that a sale has taken, also for the gift cards that it has sold.
+/// Returns the money that a sale has taken, as one sum for each method and each gift card. It includes the
+/// payments for gift cards that were sold.
 std::vector<Payment> tenders_of(const OrderView& sale);
-/// The money that the clerk gives back if `sale` is voided. The shop itself refunds a gift card.
+/// Returns the money that the clerk hands back if `sale` is voided. It excludes payments by gift card, which
+/// are refunded automatically.
 std::vector<Payment> payouts_of_void(const OrderView& sale);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
@@ -106,8 +108,8 @@ std::vector<std::string> actions_of(const OrderView& order);
 
 /// The step that the action "undo" concerns, or null.
 const StaffStep* last_step(const OrderView& order);
-/// The ids of the refunds that the action "undo_refund" offers: those of the staff, unless "undo" takes them
-/// back with the rest of their step.
+/// Returns the ids of the refunds that the action "undo_refund" offers. These are the staff's refunds, except
+/// those that the action "undo" would take back as part of the last step.
 std::vector<std::string> undoable_refunds(const OrderView& order);
 
 /// The reasons why the order needs the staff now, such as "disputed". docs/design/checkout.md lists them.

@@ -13,8 +13,8 @@
 
 namespace bookstore::shop {
 
-/// Of the journal: 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever
-/// used.
+/// The number of a journal entry: 1, 2, 3, ... After a restore or a recovery, numbering continues above every
+/// number that was ever used.
 enum class EntryNumber : std::uint64_t {};
 constexpr std::uint64_t number(EntryNumber n) {
     return static_cast<std::uint64_t>(n);

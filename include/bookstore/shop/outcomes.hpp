@@ -275,7 +275,8 @@ inline constexpr std::string_view sold_copies = "sold_copies";     ///< a count 
 inline constexpr std::string_view unlisted = "unlisted";           ///< the book stays off sale
 inline constexpr std::string_view counted = "counted"; ///< a later count stands against a correction
 inline constexpr std::string_view gone = "gone";       ///< a correction cannot take copies that have left
-/// It is above the selling price, so the batch needs the confirmation of Question::purchase_price.
+/// The purchase price is above the selling price, so the staff must confirm Question::purchase_price for the
+/// batch.
 inline constexpr std::string_view purchase_price = "purchase_price";
 } // namespace surprise
 
@@ -462,8 +463,8 @@ struct StaffChanged {
     }
     bool operator==(const StaffChanged&) const = default;
 };
-/// A refusal that follows from the settings or the staff. Nothing changed. The key of a checkout stays
-/// refused; other keys can be used again.
+/// A refusal that follows from the settings or the staff. Nothing changed. A checkout's idempotency key
+/// remembers the refusal; the key of any other request can be used again.
 struct Denied {
     enum class Reason : std::uint8_t {
         paused,
@@ -542,16 +543,19 @@ struct MoneyBooked {
     bool operator==(const MoneyBooked&) const = default;
 };
 
-/// The results of a card, besides import_result::added, same, differs and updated.
+/// The results of importing a card, besides import_result::added, same, differs and updated.
 namespace card_result {
-inline constexpr std::string_view used = "used";   ///< it differs, but was used, held or sold here
-inline constexpr std::string_view empty = "empty"; ///< an unknown card without a balance is left out
-inline constexpr std::string_view unfit = "unfit"; ///< its code is that of a book or of goods
+/// Not updated: the balance differs, but the card was used, held or sold here.
+inline constexpr std::string_view used = "used";
+/// Not added: the card is unknown and has no balance.
+inline constexpr std::string_view empty = "empty";
+/// Not added: the card's code is also that of a book or goods.
+inline constexpr std::string_view unfit = "unfit";
 } // namespace card_result
 
 struct CardResult {
     std::string result;       ///< an import_result or a card_result
-    CardNumber card{};        ///< 0: it is left out, or new in a preview
+    CardNumber card{};        ///< 0 if the card is left out, or if a preview would add it
     std::int64_t balance = 0; ///< before the import
     static constexpr auto fields() {
         return list(field("result", &CardResult::result),
@@ -569,7 +573,8 @@ struct CardsImported {
     bool operator==(const CardsImported&) const = default;
 };
 
-/// Nothing changed: the gift card lacks the money, or would pay another amount than OfferedCard::expected.
+/// Nothing changed: the gift card's balance is too low, or the card would pay an amount other than
+/// OfferedCard::expected.
 struct CardBalance : GiftCard {
     static constexpr std::uint64_t feature_level = 14;
 

@@ -46,10 +46,10 @@ void publish_addition(Catalog& catalog, Book book, Entry entry) {
 
 namespace {
 
-/// The copies that a patch adds at a price.
+/// Returns the purchase that a book's edit implies: the copies that it adds, with their price.
 std::optional<PurchasedCopies> purchase_in(const Catalog& catalog, ItemId item, const BookEdit& given) {
     if (given.revalue && given.purchase_price == 0 &&
-        catalog.rules_level() >= 15) // the copies become free ones
+        catalog.rules_level() >= 15) // revalues the copies as free
         return PurchasedCopies{item, 0, 0, LineTotal()};
     if (given.revalue || given.delta <= 0 || (!given.purchase_price && !given.purchase_total))
         return std::nullopt;
@@ -121,7 +121,8 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
     return UnknownIsbn{change.isbn, !editions.empty()};
 }
 
-/// The copies of `change`, if they have a price. `entry` has those of the earlier changes.
+/// Returns the purchase that `change` implies, or nothing if its copies have no price. `entry` holds the
+/// purchases of the command's earlier changes.
 std::optional<PurchasedCopies> purchase_in(const Catalog& catalog, const Entry& entry, const StoredBook& book,
                                            const StockChange& change, bool is_delivery) {
     const StockDelta copies{book.id, change.delta.value_or(0)};

@@ -138,10 +138,12 @@ struct StoredCard : GiftCard {
 
     /// The card had this code before any replacement. It stays known, so a repeated import skips it.
     std::string first_hash = {};
-    std::vector<std::string> replaced = {};    ///< the hashes between the first and the present one
-    EntryNumber trusted{};                     ///< the ShopRow::cards_held that does not apply to this card
-    std::optional<std::int64_t> imported = {}; ///< the balance that the last import has given it
-    bool used = false;                         ///< it was imported, and has had another movement since
+    /// The hashes of the codes that the card had between its first and its present one.
+    std::vector<std::string> replaced = {};
+    /// The card is exempt from the hold while this equals ShopRow::cards_held.
+    EntryNumber trusted{};
+    std::optional<std::int64_t> imported = {}; ///< the balance that the last import gave the card
+    bool used = false;                         ///< the card has had a movement since its import
     static constexpr auto fields() {
         return GiftCard::fields() + list(field("first_hash", &StoredCard::first_hash),
                                          field("replaced", &StoredCard::replaced, {.since = 15}),
@@ -225,7 +227,7 @@ struct Catalog {
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
     std::set<std::pair<std::string, CardNumber>> cards_by_hash;
-    std::int64_t card_balances = 0; ///< their sum
+    std::int64_t card_balances = 0; ///< the sum of all gift cards' balances
     record::Table<StoredCard> gift_cards{
         tables, {gift_cards_table, "gift_cards", 14}, [this](const StoredCard& card) {
             card_balances += card.balance;
@@ -283,10 +285,12 @@ using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
 PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits);
 /// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
 PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total, const Waits& waits);
-/// Remembers a refusal of the `request` for a new key. Returns it, or MemoryFull.
+/// Remembers the refusal under `key`, which must be new. Returns the refusal, or MemoryFull if there is no
+/// room for it.
 CatalogOutcome remember_refusal(Catalog& catalog, const std::string& key, base::WallTime at,
                                 RememberedChange refused);
-/// The answer for a key that remember_refusal() or a change has used.
+/// Returns the outcome that remember_refusal() or a change stored under `key`, if any. Returns KeyReused if
+/// the key was stored with another `request` hash.
 std::optional<CatalogOutcome> repeat_refusal(Catalog& catalog, const std::string& key, std::uint64_t request);
 /// Whether a purchase, a refusal or a change has this key, with or without quotes.
 bool is_remembered(const Catalog& catalog, const std::string& key);
@@ -346,7 +350,7 @@ const GiftCard* find_card(const Catalog& catalog, const CardCode& code);
 /// Returns a refusal if the card's balance is below `amount`.
 std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount);
 bool is_card_held(const Catalog& catalog, CardNumber card);
-/// Like refuse_debit(), for a person who takes the money off. Asks if the card is held.
+/// Like refuse_debit(), for a debit that a person makes. If the card is held, also asks for confirmation.
 std::optional<CatalogOutcome> refuse_taking(const Catalog& catalog, CardNumber card, std::int64_t amount,
                                             Questions confirmed);
 /// Returns a refusal if `credits` cannot be added to their cards, which may be new.
@@ -360,7 +364,7 @@ CatalogOutcome change(Catalog& catalog, const ImportGiftCards& import, Entry ent
 /// that, so the money only becomes a payment.
 void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited);
 
-/// Holds all cards, after a restore or a recovery.
+/// Puts all gift cards on hold after a restore or a recovery, because their balances may be too high.
 void hold_cards(Catalog& catalog, base::WallTime at);
 void enact_cards(Catalog& catalog, const Entry& entry);
 void undo_cards(Catalog& catalog, const Entry& entry);
@@ -374,11 +378,12 @@ CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry e
 
 /// The list price of `book` without tax, less a valid `percent`, rounded half up.
 std::int64_t price_after_discount(const Catalog& catalog, const Book& book, const std::string& percent);
-/// Whether a purchase price raises Question::purchase_price.
+/// Whether the purchase price exceeds the selling price and so raises Question::purchase_price.
 bool is_implausible(const Catalog& catalog, std::int64_t price, std::int64_t selling_price);
-/// That question, unless the request has confirmed it.
+/// Returns Question::purchase_price, unless the request has already confirmed it.
 std::optional<NeedsConfirmation> question_of_price(const ChangeTerms& terms);
-/// Copies with a `total`, or else with `price`. From level 15 on, a price of 0 makes them free copies.
+/// Returns a purchase of `copies`, valued at `total` if given and otherwise at `price` each. From level 15
+/// on, a price of 0 marks the copies as free.
 PurchasedCopies purchase_of(const Catalog& catalog, StockDelta copies, std::int64_t price,
                             std::optional<std::int64_t> total = {});
 /// Gives the books of an entry with Entry::purchase their new purchase price or minimum.
@@ -460,7 +465,7 @@ CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
 ShopDay day_of(const ChangeTerms& terms);
 /// Book::published if that is a day after `day`, and otherwise an empty text. Also empty without a `day`.
 std::string embargo_of(const Catalog& catalog, ItemId item, ShopDay day);
-/// The question `embargo` for a plain purchase, if it needs one. `day`: see Sell::day.
+/// Returns the question `embargo` if a plain purchase has a book under an embargo. `day`: see Sell::day.
 std::optional<NeedsConfirmation> question_of_purchase(const Catalog& catalog,
                                                       const std::vector<SoldLine>& lines, ShopDay day,
                                                       base::WallTime at);

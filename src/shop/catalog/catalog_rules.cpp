@@ -219,7 +219,7 @@ PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal to
     return refuse(catalog, sell, std::get<OutOfStock>(refusal));
 }
 
-/// The hash under which the question about a purchase is remembered.
+/// The request hash that is stored when a purchase is refused with a question. It covers only the lines.
 std::uint64_t hash_of_lines(const Sell& sell) {
     return request_hash(Sell{"", sell.lines});
 }

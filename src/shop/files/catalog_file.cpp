@@ -85,7 +85,7 @@ void set_purchase_price(BookRow& row, std::optional<std::int64_t> price) {
     if (price) row.members.emplace_back("purchase_price");
 }
 
-/// The purchase price of one copy, rounded; else 0.
+/// Returns the purchase price of one copy, rounded, or 0 if the row has none.
 std::int64_t unit_price(const BookRow& row) {
     const std::int64_t copies = std::max<std::int64_t>(row.book.stock, 1);
     return row.book.purchase_price.value_or((2 * row.purchase_total.value_or(0) + copies) / (2 * copies));
@@ -123,7 +123,7 @@ private:
     /// Remembers `key`.
     bool was_seen(const std::string& key);
     void drop_repeated_sku(BookRow& row);
-    /// `apart`: the row repeats a book on other terms, and the shop books both rows.
+    /// `apart`: the row repeats a book at another price or discount, so both rows are kept.
     enum class Joining { none, added, apart };
     Joining add_to_earlier(const BookRow& row, const std::string& key);
 
@@ -144,7 +144,8 @@ bool Repeats::was_seen(const std::string& key) {
     return hashes_.contains(hash);
 }
 
-/// Some programs give all variants of a product one SKU. Goods that share a barcode keep their own SKU.
+/// Drops a SKU that an earlier row has used for another book: some programs give all variants of a product
+/// one SKU. If the repeated SKU is a barcode, the row falls back to the file's own SKU.
 void Repeats::drop_repeated_sku(BookRow& row) {
     Book& book = row.book;
     if (book.sku.empty() || (book.title.empty() && book.isbn.empty())) return;

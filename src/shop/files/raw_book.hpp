@@ -23,10 +23,16 @@ bool is_purchase_field(Field field);
 
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
-    /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In another
-    /// column: "pack" or "carton" if the quantity may count those, "detail" if it has a Column::kind, "odd"
-    /// unless the value is Column::usual, else empty. "amount" if a delivery's line does not add up, and
-    /// "unfollowed" for a cell of an export that changes an amount.
+    /// The kind of remark:
+    /// - "status", "remark" or "total": the text is from a column with that role.
+    /// - "heading" or "title": a heading or the title raises a doubt. "title" also covers the whole file.
+    /// - "text": the line has no book.
+    /// - "amount": a delivery's line does not add up.
+    /// - "unfollowed": a cell of an export would change an amount, but the import does not apply it.
+    /// A cell of any other column has one of these roles, or an empty one:
+    /// - "pack" or "carton": the quantity may count packs or cartons.
+    /// - "detail": the column has a Column::kind.
+    /// - "odd": the value is not Column::usual.
     Field role;
     std::string column, text;
     bool is_constant = false; ///< all sampled rows have this text in this column

@@ -71,8 +71,8 @@ struct OwedReturns {
 };
 /// The part of OrderView::owed for which the shop has no money now.
 Charges missing_funds(const OrderView& order);
-/// The money that the refund `id` has paid for returned copies, as far as `purposes` keep it now that the
-/// refund is taken back. It has the present tax.
+/// Returns the money that the refund `id` paid for returned copies, limited to the part that `purposes` count
+/// as kept now that the refund is undone. The amounts include tax at the present rates.
 Charges kept_from_refund(const OrderView& before, const Purposes& purposes, const std::string& id);
 /// The owed returns after `entry`, which leads from `before` to `after`. A refund pays the shop's other debts
 /// first, and then those for returned copies in proportion.

@@ -5,7 +5,7 @@
 namespace bookstore::shop {
 namespace {
 
-/// Keeps one element for each method and each gift card.
+/// Adds `money` to `ways`, which has one element for each method and each gift card.
 void add_to_way(std::vector<Payment>& ways, Payment money) {
     const auto same = std::ranges::find_if(
         ways, [&](const Payment& way) { return way.method == money.method && way.card == money.card; });

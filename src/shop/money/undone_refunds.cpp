@@ -85,7 +85,7 @@ Charges kept_from_refund(const OrderView& before, const Purposes& purposes, cons
         paid[i] += std::max(amount, part.price == 0 ? 0 : fraction(prices[i], amount, part.price));
     }
 
-    // Kept money that has made up for the refund's higher tax is free again.
+    // Also count the money that was kept only to cover the refund's higher tax: the undo has freed it.
     Charges kept_again = beyond(purposes.kept, former.kept);
     const Charges freed = above_zero(plus(former.kept_for_tax, purposes.kept_for_tax, -1));
     for (std::size_t i = 0; i < std::min(kept_again.size(), freed.size()); ++i)

@@ -1,8 +1,9 @@
 #pragma once
 /// \file
 /// A backup of the shop: one SQLite file with the tables of both groups, and a table `backup` that says which
-/// versions they are. The part of the orders is begun after that of the catalog has ended, so it has every
-/// confirmed sale and every entry. It may also have later ones, which a restored catalog takes over.
+/// versions they are. The orders are copied after the catalog's copy has ended, so they include every
+/// confirmed sale and every entry of that copy. They may also include later ones, which a restored catalog
+/// takes over.
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -55,7 +56,7 @@ public:
 
     /// Appends to the snapshot of `group`, "order" or "catalog".
     void append(std::string_view group, std::string_view bytes);
-    /// Joins both snapshots, reads the file back, and gives it its name, durably.
+    /// Joins both snapshots, reads the result back to check it, and durably gives the file its final name.
     /// Use BackupCheck::rows for rows that no replica has written.
     BackupContents finish(const BackupSummary& summary, const std::string& description = {},
                           BackupCheck check = BackupCheck::checksums);

@@ -30,7 +30,7 @@ public:
 
     /// In `parent`. Throws std::system_error.
     explicit ScratchFolder(const std::filesystem::path& parent);
-    /// In temporary_files().
+    /// Creates the folder in temporary_files().
     ScratchFolder();
     ~ScratchFolder();
     ScratchFolder(const ScratchFolder&) = delete;

@@ -24,7 +24,8 @@ struct RestoreTarget {
     std::optional<base::WallTime> until{}; ///< of a following backup: leaves out what it has received later
     std::string owner_code{};              ///< the hash of a link for the shop's owner; empty: none
     std::string currency{};                ///< of the backup's prices; empty: unknown
-    bool is_checked = false;               ///< the other group has just been restored from this file
+    /// Skips the checksums, because the other group has just been restored from the same file.
+    bool is_checked = false;
 };
 
 struct Restored {

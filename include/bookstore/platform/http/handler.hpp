@@ -45,7 +45,8 @@ public:
         if (answers_change_) type_as_unknown(response);
         writer_.release()->write(std::move(response));
     }
-    /// A 503 without a type then gets the type outcome-unknown.
+    /// Marks the request as one that changes data: a 503 without a problem type gets the type
+    /// outcome-unknown.
     void mark_as_change() { answers_change_ = true; }
 
     /// Makes the request a long poll; at most once. `deadline` replaces Request::deadline, the connection

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Protects the routes that need no credential from the other web sites that a browser has open.
+/// Keeps other web sites that are open in a browser from using the routes that need no credential.
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,8 +11,8 @@ namespace bookstore::http {
 
 /// The host names and origins that a server accepts as its own.
 struct OwnSites {
-    bool refuses_others = true; ///< changes from the pages of other origins
-    bool refuses_names = true;  ///< every request to a foreign name
+    bool refuses_others = true; ///< refuses changes sent by pages of other origins
+    bool refuses_names = true;  ///< refuses every request whose Host is a foreign name
     /// In lower case. IP addresses and names without a dot need no entry: no stranger can register those.
     std::vector<std::string> names = {};
     std::vector<std::string> origins = {}; ///< origins whose pages may change data; "*": all

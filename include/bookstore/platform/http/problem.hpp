@@ -20,9 +20,10 @@ Response problem(int status, std::string_view detail, std::string_view type = {}
 Response problem_from(boost::system::error_code failure, std::string_view detail = {});
 
 inline constexpr std::string_view not_done_type = "urn:bookstored:not-done";
-/// Gives that type to a 503 without one. Only for a request that has had no effect, and never will.
+/// Sets `not_done_type` on a 503 that has no problem type. Use it only if the request has had no effect and
+/// never will.
 Response not_done(Response response);
-/// Gives the type outcome-unknown to a 503 without one.
+/// Sets the type outcome-unknown on a 503 that has no problem type.
 void type_as_unknown(Response& response);
 
 } // namespace bookstore::http

@@ -87,7 +87,8 @@ enum class Access {
     cluster,       ///< the processes of the cluster
 };
 
-/// The JSON that a route takes and gives, for the description of the API. Null: none, or not declared.
+/// The JSON shapes of a route's request body and answer, for the API description. A shape is null if the
+/// route has no such JSON or does not declare it.
 struct Documents {
     const record::Shape *body = nullptr, *answer = nullptr;
     int status = 0; ///< of the answer

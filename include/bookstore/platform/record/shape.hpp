@@ -1,8 +1,8 @@
 #pragma once
 
 /// \file
-/// The JSON of a type, described by constants. A route keeps the shapes of its body and its answer, and
-/// docs/openapi.json follows from them.
+/// Describes the JSON form of a type with compile-time constants. Each route stores the shapes of its body
+/// and its answer, and docs/openapi.json is generated from them.
 
 #include <span>
 
@@ -23,7 +23,7 @@ struct Shape {
 
     Kind kind = Kind::text;
     const Shape* inner = nullptr;         ///< of a list, an optional or a patch
-    std::span<const Member> members = {}; ///< of a record, without those that JSON never has
+    std::span<const Member> members = {}; ///< of a record; omits fields that never appear in JSON
 };
 
 template <typename T>
@@ -37,7 +37,7 @@ std::int64_t initial_number() {
     return static_cast<std::int64_t>(R().*F::member);
 }
 
-/// The members, and their number.
+/// A pair: an array with the JSON members of R, and the number of its elements in use.
 template <Record R>
 inline constexpr auto members_of = [] {
     std::pair<std::array<Shape::Member, field_count<R>>, std::size_t> found;

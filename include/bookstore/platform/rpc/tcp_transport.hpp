@@ -27,7 +27,7 @@ struct Limits {
     /// For the first attempt. It doubles after each one that expires, up to eight times this value.
     base::Duration connect_time = base::milliseconds(500);
     /// The pause between attempts to connect; it doubles up to the maximum. An incoming stream ends it early.
-    /// There is no pause after a stream that has lasted for the minimum.
+    /// If a stream has lasted at least `reconnect_min`, the first attempt to reconnect needs no pause.
     base::Duration reconnect_min = base::milliseconds(20);
     base::Duration reconnect_max = base::milliseconds(500);
     base::Duration dead_time =
@@ -56,7 +56,7 @@ public:
     /// pass.
     void tolerate(std::function<bool(std::string_view fingerprint, Method method)> accepts);
 
-    /// Log lines then call a peer by this name, and not by its address.
+    /// Sets the function that names a peer in log lines, which otherwise show its address.
     void name_peers(std::function<std::string(const net::Endpoint&)> name_of);
 
     /// Accepts streams through `server`.

@@ -50,8 +50,8 @@ struct ChangeRequested {
     Change change;
 };
 
-/// A linearizable read; ReadResult tells from which applied index on it may be answered. A majority confirms
-/// it even during the leader's lease, which may outlast the leadership.
+/// A linearizable read; ReadResult gives the applied index from which it may be answered. A majority confirms
+/// the read even while the leader has a lease, because a lease may outlast the leadership.
 struct ReadRequested {
     std::uint64_t id = 0; ///< chosen by the caller, unique among the pending ones
 };
@@ -82,7 +82,7 @@ struct PeerLost {
 };
 
 /// The leader's process seems to have ended. This voter stops refusing votes, and starts an election within
-/// milliseconds. The leader's next message ends the suspicion, which may be wrong at any time.
+/// milliseconds. A wrong suspicion is always safe; the leader's next message ends it.
 struct LeaderSuspected {
     NodeId leader = no_node;
 };
@@ -187,7 +187,8 @@ struct Options {
     std::uint64_t feature_level = 1;
     /// A majority suffices to raise the group to this level. Higher ones need every member.
     std::uint64_t feature_floor = 1;
-    /// LeaderSuspected counts from this feature level on. Older leaders rely on the refusal of votes.
+    /// LeaderSuspected is ignored below this feature level, because leaders of older releases rely on
+    /// followers refusing votes.
     std::uint64_t suspicion_level = 1;
 };
 
@@ -245,9 +246,10 @@ public:
     /// Why this node cannot make `change` now; empty when it can.
     std::optional<ChangeError> check_change(const Change& change) const;
 
-    /// T after the sending of the requests that a majority answered, less the drift margin (6.4.1). After a
-    /// suspicion another node may lead sooner; this lease then ends within T of that node's election.
-    /// TimePoint{} without a lease, e.g. during a transfer of leadership.
+    /// Returns the end of the leader's lease: the time at which it sent the requests that a majority
+    /// answered, plus T, minus the drift margin (6.4.1). After LeaderSuspected, another node may be elected
+    /// before then; this lease still ends within T of that election. Returns TimePoint{} if there is no
+    /// lease, e.g. during a transfer of leadership.
     base::TimePoint lease_until() const;
 
     struct Peer {

@@ -92,7 +92,7 @@ struct ReplicaOptions {
     base::Duration scrub_every = base::seconds(86'400); ///< from the start of one pass to the next
     /// Asked about the first command of each proposal from another process. False: it gets not_ready.
     std::function<bool(std::string_view command)> admits{};
-    /// Names a member in log lines. Without it, they have its address.
+    /// Names a member in log lines. If unset, log lines show the member's address.
     std::function<std::string(const net::Endpoint&)> name_of{};
     /// Called for each applied command while the log level is debug. Without it, writes are not logged.
     std::function<void(std::string_view command)> log_applied{};
@@ -294,7 +294,8 @@ public:
     void skip_terms(std::uint64_t terms);
     /// As leader: asks the next replica in turn to lead. False if none can.
     bool hand_over();
-    /// As leader: asks the replica in `slot` to lead. False if that is no voter that answers.
+    /// As leader: asks the replica in `slot` to lead. False if that replica is not a voter or does not
+    /// answer.
     bool hand_over_to(unsigned slot);
     /// Stops taking part until the next start, as after a failure of the disk.
     void fail(const std::string& cause);

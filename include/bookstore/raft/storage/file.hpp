@@ -113,7 +113,7 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 inline constexpr std::string_view rehearsal_mark = "rehearsal";
 /// This file of a data directory has the code of the currency in which the shop has sold.
 inline constexpr std::string_view currency_file = "currency";
-/// Writes that file into `folder`, durably.
+/// Durably writes `currency_file` into `folder`.
 void write_currency(const std::filesystem::path& folder, const std::string& code);
 
 /// The directory that a process writes to, locked against other processes. The kernel releases the lock
@@ -129,7 +129,7 @@ public:
     DataDirectory& operator=(const DataDirectory&) = delete;
 
     const std::filesystem::path& path() const { return path_; }
-    /// The last process that had it was killed or has crashed, or its host has lost power.
+    /// Whether the last process that used the directory was killed, crashed or lost power.
     bool was_left_uncleanly() const { return was_left_uncleanly_; }
     /// True while it holds nothing but the lock file.
     bool empty() const;

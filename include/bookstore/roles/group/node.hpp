@@ -38,7 +38,7 @@ struct Status;
 
 namespace bookstore::roles {
 
-/// The runs of frontends on this host, as the kernel knows them. Thread: the loop.
+/// Lets a process learn from the kernel that a frontend process on the same host has ended. Thread: the loop.
 class LocalRuns {
 public:
     virtual ~LocalRuns() = default;
@@ -66,7 +66,7 @@ struct NodeContext {
     /// Says how far `scheduler.wall_now()` can be trusted: server::make_nodes() makes it the nodes'
     /// scheduler.
     std::shared_ptr<TrustedTime> time = std::make_shared<TrustedTime>(scheduler);
-    LocalRuns* local_runs = nullptr; ///< null: this process is no witness, and has none
+    LocalRuns* local_runs = nullptr; ///< null: this process neither watches frontends nor is watched
 
     /// A copy with these two replaced.
     NodeContext with(base::Scheduler& clock, rpc::Transport& calls) const {
@@ -79,7 +79,7 @@ struct Readiness {
     bool ready = false;
     std::string reason;         ///< why not; when ready, a summary for `systemctl status`
     bool shows_pages = false;   ///< a frontend that is not ready lacks only the order servers
-    bool answers_reads = false; ///< a replica that is not ready lacks only its vote
+    bool answers_reads = false; ///< the replica is not ready only because it has no vote yet
 
     bool is_up() const { return ready || answers_reads; } ///< for the heartbeat
 };

@@ -68,11 +68,12 @@ struct Facts {
 /// The reasons why the shop is not whole, each a sentence that begins with a process or a group. A shop is
 /// whole when every process serves, and every replica and tie-breaker votes.
 std::vector<std::string> find_missing(const Facts& facts);
-/// Those of them that concern one process.
+/// Returns only the reasons that concern `process`.
 std::vector<std::string> find_missing(const Process& process);
-/// The reasons why the shop would not go on selling without the processes in `absent`.
+/// Returns the reasons why the shop would stop selling if the processes in `absent` were down.
 std::vector<std::string> find_missing_without(const Facts& facts, const std::set<std::string>& absent);
-/// The process that leads `group`, by its own report; of several, the one in the latest term. Null: none.
+/// Returns the process that reports itself as leader of `group`, or null. If several do, the one with the
+/// latest term wins.
 const Process* leader_of(const Facts& facts, std::string_view group);
 
 /// In seconds since 1970; 0: never. A backup counts when it has both groups.

@@ -25,7 +25,7 @@ public:
         std::size_t evidence_bytes = 0; ///< in each dispute
         bool managed_payments = false;  ///< on for each session that does not switch it off
         bool lacks_funds = false;       ///< new refunds are pending until finish_refund() or fail_refund()
-        std::vector<std::string> broken_payments = {}; ///< a new refund of these gets 500
+        std::vector<std::string> broken_payments = {}; ///< refunding these payments fails with 500
     };
     struct Refund {
         std::string id, ours; ///< `ours`: metadata[refund]; empty when it was made in the dashboard

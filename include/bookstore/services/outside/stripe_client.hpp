@@ -11,7 +11,8 @@
 
 namespace bookstore::outside::stripe {
 
-/// Thread: the loop. The references outlive this, and this its calls. A change makes one attempt. Errors:
+/// Thread: the loop. The references must outlive the client, and the client must outlive its calls. A call
+/// that changes data is attempted only once. Errors:
 ///   invalid_argument   Stripe refuses the request for good
 ///   overloaded         the rate is used up, here or at Stripe
 ///   outcome_unknown    Stripe has failed, and will answer the same to this idempotency key for a day
@@ -24,7 +25,8 @@ public:
 
     /// A call that would have to wait longer for its turn fails at once.
     static constexpr base::Duration wait_max = base::seconds(1);
-    /// After Stripe's 429. Work that needs several reads would otherwise begin again, and never end.
+    /// How often a read is repeated after Stripe answers 429. Without repeats, a job that needs several reads
+    /// would keep starting over and never finish.
     static constexpr int read_repeats_max = 4;
     /// For each call of background work.
     static constexpr base::Duration call_time = base::seconds(20);

@@ -31,8 +31,9 @@ struct Shop : shop::Settings {
 /// Sets the order's `address_lines`, `delivery_label` and `tracking_url`.
 void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order);
 
-/// A Book::arrives for templates: `day`, `days_min` and `days_max`, `days` and `count`, or `unknown`. A day
-/// before `today` is unknown. No book comes out before `embargo`, a day that may be empty.
+/// Converts a Book::arrives into template values: `day`, `days_min` and `days_max`, `days` and `count`, or
+/// `unknown`. A day before `today` gives `unknown`. If `embargo` is not empty, that day replaces any
+/// `arrives` but a later day.
 boost::json::object arrival_values(std::string_view arrives, std::string_view embargo,
                                    std::string_view today);
 
@@ -49,7 +50,7 @@ public:
     /// Also for a credit note. It shows nothing that can change, except that `billing` may be erased.
     void add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
                      const std::optional<shop::Billing>& billing);
-    /// The open invoices of one customer, and the orders for which the shop owes them money.
+    /// Adds a statement with one customer's open invoices, and the orders on which the shop owes them money.
     void add_statement(const Shop& settings, const shop::Billing& recipient,
                        const std::vector<roles::ShownOrder>& orders, base::WallTime now);
     /// Adds the note that goes to the supplier with a return. It shows purchase prices.
@@ -74,7 +75,8 @@ private:
 outside::Letter write_letter(const Shop& settings, const std::string& name,
                              const boost::json::object& values);
 /// For an entry that outside::may_concern_customer(). Nothing for a payment that leaves no debt.
-/// `order` is as the entry's whole change has left it. `billing` is the recipient of the entry's invoice.
+/// `order` is the state after the whole change that the entry belongs to. `billing` is the recipient of the
+/// entry's invoice.
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
                                                   const roles::ShownOrder& order,
                                                   std::span<const shop::OwnerPage> enclosures = {},

@@ -139,9 +139,10 @@ struct CatalogFileOptions {
     bool partial = false;
     /// It decides what the columns mean. Every purpose but a catalogue implies `partial`.
     Purpose purpose = Purpose::catalogue;
-    /// Rows with one identity_of() add up if they are quantities, shelves or equal used copies. Other such
-    /// rows get the problem "repeated", except distant ones in a price list, which the shop compares. A
-    /// delivery's rows stay apart if add_copies() cannot join them.
+    /// Merges rows with the same identity_of() if they are quantities, shelves or equal used copies. Any
+    /// other repeated row gets the problem "repeated". There are two exceptions: rows that are far apart in a
+    /// price list are left for the shop to compare, and a delivery's rows stay separate if add_copies()
+    /// cannot join them.
     bool merges_repeats = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;
@@ -191,7 +192,8 @@ struct BookRow {
     /// The row and its problems count only if the shop has its book. It lacks a code among rows with ISBNs,
     /// or it has an unreadable price in a price list.
     bool if_known = false;
-    std::uint64_t without_id = 0; ///< its place among the rows that have got no id, from 1; else 0
+    /// Numbers the rows that were given no id, starting at 1. It is 0 for all other rows.
+    std::uint64_t without_id = 0;
 
     static constexpr auto fields() {
         using R = BookRow;
@@ -201,10 +203,11 @@ struct BookRow {
     }
 };
 
-/// The sum that the row's copies have cost. Nothing if it has only a discount, or no purchase price.
+/// Returns the total cost of the row's copies, or nothing if the row has only a discount or no purchase
+/// price.
 std::optional<std::int64_t> purchase_sum(const BookRow& row);
-/// Adds the copies of `row` and their cost to `first`. Returns false and changes nothing if one row cannot
-/// give the exact cost of both, as with two discounts.
+/// Adds the copies of `row` and their cost to `first`. Returns false and changes nothing if a single row
+/// cannot express the exact cost of both, e.g. if their discounts differ.
 bool add_copies(BookRow& first, const BookRow& row);
 
 /// The problem "repeated".

@@ -250,7 +250,7 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     return entry.order == OrderNumber{} ? reservation_of(entry) : closed_by(reservation_of(entry), entry);
 }
 
-/// For a valid command whose key has made no reservation.
+/// Decides a valid command whose key has no reservation yet.
 CatalogOutcome decide_new(Catalog& catalog, const Reserve& command) {
     const NewCheckout* checkout = command.checkout ? &*command.checkout : nullptr;
     if (checkout != nullptr && checkout->refused)
@@ -287,7 +287,7 @@ CatalogOutcome decide_new(Catalog& catalog, const Reserve& command) {
     return Reserved{reserve(catalog, command, std::move(priced), terms.tariff)};
 }
 
-/// Whether the client is told that its request has failed for good.
+/// Whether the outcome is a final refusal, as opposed to a success or a temporary failure (503).
 bool is_refusal(const CatalogOutcome& outcome) {
     return std::visit(
         [](const auto& one) {
@@ -472,7 +472,8 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
         if (auto repeated = repeat_refusal(catalog, command.key, request_hash(command)))
             return std::move(*repeated);
     CatalogOutcome outcome = decide_new(catalog, command);
-    // Otherwise an earlier attempt that arrives late could order for a customer who was refused.
+    // Remember the refusal. Otherwise a delayed earlier attempt could place the order after the customer was
+    // told that it failed.
     if (!is_refusal(outcome) || is_remembered(catalog, command.key) || MUTANT("forgets-refused-checkout"))
         return outcome;
     return remember_refusal(catalog, command.key, command.author.at,

@@ -49,8 +49,8 @@ std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<
     return std::nullopt;
 }
 
-/// Takes back as much of the discounts as the total needs to reach NewCheckout::rest_min. `before` has the
-/// lines without them.
+/// Reduces the discounts just enough for the total to reach NewCheckout::rest_min. `before` has the lines
+/// without discounts, and `lowered` has them with discounts.
 std::vector<SoldLine> with_minimum(const Catalog& catalog, const std::vector<SoldLine>& before,
                                    std::vector<SoldLine> lowered, const NewCheckout& checkout) {
     const GiftCard* card = checkout.gift_card ? find_card(catalog, *checkout.gift_card) : nullptr;

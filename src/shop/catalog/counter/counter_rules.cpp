@@ -238,7 +238,7 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     const auto [paid, missing] = std::ranges::mismatch(order.payments, payments, is_same);
     if (paid != order.payments.end() || (payments.empty() && order.total > 0)) return;
     payments.erase(payments.begin(), missing);
-    // The recovery has held the cards, and only a person releases one.
+    // The recovery has put the gift cards on hold. Debiting one would release it, which only a person may do.
     if (std::ranges::any_of(payments, [&](const Payment& one) { return is_card_held(catalog, one.card); }))
         return;
     Entry further;

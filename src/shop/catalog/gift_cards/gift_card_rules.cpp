@@ -29,14 +29,14 @@ void put_card(Catalog& catalog, const GiftCard& card, bool keeps_code) {
         catalog.cards_by_hash.emplace(std::move(hash), row.card);
 }
 
-/// The index's rows of the cards that have this code, or had it.
+/// Returns the range of `cards_by_hash` for the cards that have or once had this code.
 auto cards_with(const Catalog& catalog, const CardCode& code) {
     return std::ranges::subrange(catalog.cards_by_hash.lower_bound({code.hash, CardNumber{}}),
                                  catalog.cards_by_hash.upper_bound({code.hash, CardNumber{UINT64_MAX}}));
 }
 
-/// Whether a code that no card has now is unfit for one: its former holder, or any scan of the book, could
-/// spend the money.
+/// Whether a code that is not in use must not be given to a card. That applies to a replaced code, whose
+/// former holder could spend the money, and to a book's code, which anyone could scan.
 bool is_unfit(const Catalog& catalog, const CardCode& code) {
     return catalog.rules_level() >= 15 && (code.finds_book || !cards_with(catalog, code).empty());
 }
@@ -92,7 +92,7 @@ CardResult plan_card(const Catalog& catalog, const ImportedCard& given, bool upd
     return result(update ? import_result::updated : import_result::differs);
 }
 
-/// Notes whether the card's balance is still that of its import.
+/// Records the imported balance if `imports` is set. Otherwise marks an imported card as used.
 void note_import(Catalog& catalog, const CardMovement& moved, bool imports) {
     const StoredCard* card = catalog.gift_cards.find(moved.card);
     if (card == nullptr || catalog.rules_level() < 15 || (!imports && !card->imported)) return;
@@ -221,7 +221,8 @@ CatalogOutcome change(Catalog& catalog, const ImportGiftCards& import, Entry ent
     for (CardResult& result : planned->results)
         if (result.result == import_result::added) result.card = made++->card;
 
-    // A catalog that takes these entries over recognises the cards, so they need no key.
+    // These entries need no idempotency key: a catalog that takes them over recognises the cards by their
+    // codes.
     entry.key.clear();
     entry.request = 0;
     const auto book = [&](std::string_view type, CardChange change) {
@@ -312,7 +313,7 @@ void enact_cards(Catalog& catalog, const Entry& entry) {
             put_card(catalog, moved, catalog.rules_level() >= 15);
         if (entry.type != entry_type::gift_card_opened)
             note_import(catalog, moved, entry.gift_cards->opening);
-        // Money leaves a held card only after the staff has confirmed that, which releases the card.
+        // A held card is debited only after the staff has confirmed the debit, so a debit releases the card.
         if (moved.amount < 0 && is_card_held(catalog, moved.card))
             catalog.gift_cards.change(moved.card,
                                       [&](StoredCard& row) { row.trusted = catalog.shop.cards_held; });

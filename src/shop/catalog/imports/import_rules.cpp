@@ -25,8 +25,8 @@ struct RowDecision {
     bool counts = false;             ///< it sets the stock of a known book, perhaps to the same number
     bool has_purchase_price = false; ///< the row gives a purchase price or discount
     bool revalues = false;           ///< a catalogue replaces a known book's stock and its purchase price
-    std::optional<std::int64_t> given_price = {}; ///< the row's purchase price, also one of 0
-    std::optional<LineTotal> line = {};           ///< values the row's copies, instead of the book's price
+    std::optional<std::int64_t> given_price = {}; ///< the row's purchase price, even if it is 0
+    std::optional<LineTotal> line = {};           ///< if set, gives the value of the row's copies
 
     bool writes() const {
         return counts || result.result == import_result::added || result.result == import_result::updated;
@@ -101,7 +101,8 @@ StoredBook stored_after(const StoredBook& before, const Edited& edit) {
     return after;
 }
 
-/// The import with each former SKU under which the shop knows a row's goods. Nothing if no row has one.
+/// Returns a copy of the import in which `former_sku` replaces `sku` wherever the shop knows only the former
+/// SKU. Returns nothing if no row needs that.
 std::optional<ImportBooks> with_known_skus(const Catalog& catalog, const ImportBooks& import) {
     std::optional<ImportBooks> changed;
     for (std::size_t i = 0; i < import.books.size(); ++i) {
@@ -197,7 +198,8 @@ private:
         if (!row.has("purchase_price")) row.members.emplace_back("purchase_price");
     }
 
-    /// Returns the row's purchase price. Takes a price of 0 out of the row, so that no book gets it.
+    /// Returns the row's purchase price. Removes a price of 0 from the row, so that it is not stored in the
+    /// book.
     std::optional<std::int64_t> take_price(ImportRow& row, const StoredBook* known) const {
         apply_discount(row, known);
         const std::optional<std::int64_t> price = row.values.purchase_price;
@@ -217,7 +219,7 @@ private:
             decision.line =
                 LineTotal{row.stock, row.purchase_total ? *row.purchase_total : price * row.stock};
 
-        // Only the ledger knows what a corrected delivery has cost, so each price counts as a change.
+        // Only the ledger knows the original prices of a corrected delivery, so treat every price as changed.
         ImportResult& result = decision.result;
         if (is_correction(import_) && result.result == import_result::same) {
             result.result = import_result::updated;
@@ -516,7 +518,8 @@ private:
             std::erase_if(row.members, counts_copies);
             surprises.emplace_back(surprise::outdated);
         }
-        // Another system's file describes the whole stock: its copies, and what they have cost.
+        // A catalogue from another system describes the whole stock, so its purchase price applies to all
+        // copies.
         const bool values_stock = catalog_.rules_level() >= 15 && purpose_ == Purpose::catalogue &&
                                   row.has("stock") && row.values.exported == 0 && price > 0;
         RowDecision decision = decide_edit(row, book, values_stock);
@@ -615,7 +618,7 @@ private:
     TakenCodes codes_;
 };
 
-/// The terms on which a row's copies come. `old` is null for a new book.
+/// Returns how the ledger values the row's copies. `old` is null for a new book.
 std::optional<Purchasing> purchase_of_row(const RowDecision& decision, const StoredBook* old,
                                           const ImportMark& mark) {
     if (decision.revalues) return Purchasing{.revalues = true};

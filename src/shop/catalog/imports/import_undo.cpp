@@ -147,7 +147,8 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     else if (parse_purpose(made.mark.purpose) == Purpose::delivery)
         note_delivery(catalog, entry, {book->id, -delivered_by(catalog, book->id, made.mark.id)},
                       made.mark.id);
-    // A correction may have changed only the value of its copies, and the ledger takes that back.
+    // Publish the undo of a correction even if the book is unchanged: the correction may have changed only
+    // the copies' value, which the ledger must revert.
     const bool corrects = made.mark.replaces != EntryNumber{} && catalog.rules_level() >= 15;
     if (edit.changed.empty() && !was_count && !entry.supply && !corrects) return keeps;
     mark.added = made.mark.added && edit.changes("listed");

@@ -8,7 +8,8 @@
 namespace bookstore::shop {
 namespace {
 
-/// Book::published. Every purchase asks for it, so it is cut out of the JSON, which allocates nothing.
+/// Returns Book::published. Every purchase needs it, so this searches the JSON text instead of parsing it,
+/// which would allocate.
 std::string_view published_of(const StoredBook& book) {
     constexpr std::string_view member = R"("published":")";
     const std::size_t found = book.details.find(member);

@@ -78,7 +78,8 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
         after.charges = before.charges;
         after.derive();
         Purposes purposes = purposes_after(before, after, cause, returned_);
-        // The shop keeps no money by itself, so it owes the refund of returned copies again.
+        // Undoing a refund does not mean that the shop keeps the money: it owes the refund for the returned
+        // copies again.
         if (made.type == entry_type::refund_undone && made.reason.empty() && !after.is_cancelled() &&
             catalog_.rules_level() >= 15) {
             const Charges owed = kept_from_refund(before, purposes, made.refund_id.text());

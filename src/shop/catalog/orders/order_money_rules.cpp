@@ -141,7 +141,7 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id, bool customer_e
     if (known == order_.refunds.end()) return Refused{Reason::no_refund};
     if (known->method.empty() || known->method == money_method::stripe)
         return Refused{Reason::refund_at_stripe};
-    // A price that was lowered only for this refund rises again.
+    // If the last step lowered a price only to make this refund, undo the whole step to restore the price.
     if (const std::vector<Refund> undone = refunds_in_undo(order_);
         catalog_.rules_level() >= 15 && !customer_erased && undone.size() == 1 && undone.front().id == id &&
         last_step(order_)->kind == step_kind::adjustment)
@@ -150,7 +150,8 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id, bool customer_e
 
     const bool had_free_shipping = by_purposes() && !order_.is_cancelled() && order_.charges.back() == 0;
     remove_refund(*known, "");
-    // The shop owes a withdrawn order's shipping again, as after a return whose refund comes later.
+    // If undoing the refund has charged a withdrawn order's shipping again, waive the shipping: the shop
+    // still owes it, as after a return that is refunded later.
     const bool charges_shipping = had_free_shipping && order_.charges.back() > 0;
     const std::int64_t shipping =
         charges_shipping && catalog_.rules_level() >= 15 ? shipping_of_withdrawal({}) : 0;

@@ -171,8 +171,8 @@ QueueDelta& queue_again(Entry& entry, const OrderView& order, std::size_t index,
     return queue.lines.back();
 }
 
-/// The order's first deadline was the end of a day, so it moves by whole days. The catalog knows no time
-/// zones; deadline_in() corrects the hour of summer time.
+/// Postpones a deadline by whole days, because the original deadline was the end of a day. The catalog knows
+/// no time zones, so deadline_in() later corrects the result for summer time.
 base::WallTime moved_deadline(base::WallTime at, std::int64_t pay_seconds, base::WallTime start,
                               std::string_view first_day) {
     constexpr std::int64_t day = 86'400;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::array<std::string_view, 2> kind_names{"refusal", "change"};
 constexpr std::int64_t hour_ms = 3'600'000;
 
-/// Whether `text` is a RememberedChange, and no list of refused lines.
+/// Whether `text` holds a RememberedChange rather than a list of refused lines.
 bool has_request(RememberedOutcomes::Kind kind, std::string_view text) {
     return kind == RememberedOutcomes::Kind::change || text.starts_with("request ");
 }
@@ -97,7 +97,7 @@ void RememberedOutcomes::add(Store& to, std::string_view key, base::WallTime at,
 
 void RememberedOutcomes::renew_refusal(std::string_view key) {
     const Record* found = find(refusals_, key);
-    if (found == nullptr) return; // the hash of a change may equal that of a refused request
+    if (found == nullptr) return; // the key may belong to a change with the same request hash
     const Record old = *found;
     erase(refusals_, old);
     insert(refusals_, {++shop_.outcomes, old.hash, old.outcome});

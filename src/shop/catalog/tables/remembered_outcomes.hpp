@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// Remembered outcomes that no order group records: refused purchases and checkouts, and changes made with a
-/// key.
+/// Remembers the outcomes that the order group does not record: refused purchases, refused checkouts, and
+/// changes made with an idempotency key.
 #include <cstddef>
 #include <cstdint>
 #include <map>

@@ -37,7 +37,7 @@ bool is_money(std::string_view text) {
 struct CardColumn {
     std::size_t index = 0;
     std::string name, currency = {};
-    std::string_view kind = {}; ///< a list of card_names.txt; empty if the name is unknown
+    std::string_view kind = {}; ///< the list in card_names.txt that has the name; empty if none does
 };
 
 CardColumn card_column(std::size_t index, std::string_view name, const CatalogFileOptions& options) {
@@ -75,7 +75,7 @@ struct CardHeader {
         return all | std::views::filter([&](const CardColumn& one) { return is_among(one.kind, kinds); }) |
                std::ranges::to<std::vector>();
     }
-    /// 2 if it has both a code and money.
+    /// Gives one point for a column of codes and one for a column of money. A header needs both.
     std::size_t score() const {
         return (of("code number last").empty() ? 0u : 1u) +
                (of("balance amount face rival").empty() ? 0u : 1u);
@@ -85,13 +85,13 @@ struct CardHeader {
 std::string names_of(const std::vector<CardColumn>& columns, std::string_view separator) {
     std::vector<std::string> names;
     for (const CardColumn& column : columns | std::views::take(30))
-        if (!column.name.empty() && !has_any_digit(column.name)) // the names of a JSON object may be codes
+        if (!column.name.empty() && !has_any_digit(column.name)) // a JSON member's name may be a secret code
             names.push_back(shown(column.name));
     return join(names, separator);
 }
 
-/// Whether the day in `text` is before `today`. Nothing if it is no day, or if the order of day and month
-/// decides.
+/// Whether the date in `text` is before `today`. Returns nothing if `text` is not a date, or if the answer
+/// depends on whether the day or the month comes first.
 std::optional<bool> has_passed(std::string_view text, const std::string& today) {
     std::string day(
         text.substr(0, text.contains(':') ? text.find_last_of(" T", text.find(':')) : text.size()));
@@ -104,10 +104,10 @@ std::optional<bool> has_passed(std::string_view text, const std::string& today) 
     return passed;
 }
 
-/// Spreadsheets keep so many digits of a number, and turn the others into zeros.
+/// Spreadsheets keep this many digits of a number and turn the rest into zeros.
 constexpr std::size_t exact_digits_max = 15;
 
-/// Why `code`, the text of `cell`, is not what is printed on the card; else empty.
+/// Returns why `code`, the text of `cell`, cannot be the code printed on the card. Empty if it looks intact.
 std::string_view damage_of(const std::string& code, const Cell& cell) {
     const std::string plain = lower_ascii(replaced(replaced(code, " ", ""), "-", ""));
     const auto crosses = static_cast<std::size_t>(std::ranges::count(plain, 'x'));
@@ -160,7 +160,7 @@ public:
         if (header_.empty() || !std::ranges::equal(names, members_, {}, &Cell::text, &Cell::text))
             use_header(CardHeader(members_ = names, options_));
         take_row(row);
-        // Programs often count in cents, as this shop's API does.
+        // Count the whole numbers: they may be cents, which many programs and this shop's API use.
         const Cell& balance = row.cells[balance_.index];
         if (balance.kind == Cell::Kind::number && balance.display.empty() && balance.text != "0")
             ++whole_numbers_;
@@ -209,7 +209,7 @@ private:
         line_ = row.line;
         if (!row.problem.empty() || std::ranges::any_of(row.cells, is_money, &Cell::text)) return false;
         CardHeader header(row.cells, options_);
-        // A row with a digit may be a card, whose code no message shows.
+        // Never quote a row with a digit in a message: it may contain a card's code.
         if (texts_in(row.cells).size() > 1 && !has_any_digit(whole_text(row)) &&
             (likeliest_names_.empty() || header.score() > 0))
             likeliest_names_ = "; line " + std::to_string(line_) + " has " + names_of(header.all, ", ");
@@ -255,7 +255,7 @@ private:
             refuse("a heading names another currency than the shop's, and no balance is converted");
     }
 
-    /// Nothing unless the cell has an amount from 0 to amount_max.
+    /// Returns the cell's amount, or nothing unless it is an amount from 0 to amount_max.
     std::optional<std::int64_t> amount_in(const TextRecord& row, std::size_t index) const {
         const std::string_view text = unwrapped(text_at(row, index));
         if (!is_money(text) || row.cells[index].kind == Cell::Kind::date) return std::nullopt;
@@ -269,7 +269,7 @@ private:
         return amount && *amount <= amount_max ? amount : std::nullopt;
     }
 
-    /// Why the column makes the row's card worthless; else empty.
+    /// Returns the reason why this column makes the row's card worthless, such as "disabled". Empty if none.
     std::string_view objection(const CardColumn& column, const TextRecord& row) const {
         const std::string_view text = text_at(row, column.index), kind = column.kind;
         if (kind == "currency" && (text.empty() || is_currency_mark(text)))
@@ -299,7 +299,7 @@ private:
                ", or ignore the column with --columns=" + std::string(kind) + "=");
     }
 
-    /// Asks if another column may be the balance, and differs.
+    /// Asks the user to choose the balance column if another column suggests a different balance.
     void compare_balances(const TextRecord& row, std::int64_t balance) const {
         for (const CardColumn& column : header_) {
             const bool is_rival = is_among(column.kind, "balance rival"),
@@ -342,7 +342,7 @@ private:
         return code;
     }
 
-    /// "sum" or "text" if the row is no card; else empty.
+    /// Returns "sum" or "text" for a row that is not a card, and an empty string for a card.
     std::string_view shape_of(const TextRecord& row, const std::string& code,
                               std::optional<std::int64_t> balance) const {
         if (has_any_digit(code) && !code.contains(' ') && balance) return "";
@@ -392,7 +392,7 @@ private:
         file_.rows.push_back(std::move(card));
     }
 
-    /// Sets `last4`. Clears an unusable code of a card that is left out.
+    /// Sets `last4`. An unusable code is an error, unless the card is left out; then the code is cleared.
     void check_code(const TextRecord& row, CardRow& card) {
         const std::string_view damage =
             card.code.empty() ? "the code is missing" : damage_of(card.code, row.cells[code_.index]);
@@ -419,12 +419,12 @@ private:
     CardFile file_;
     std::vector<CardColumn> header_; ///< empty until it is found
     CardColumn code_, balance_;
-    bool is_amount_ = false;    ///< balance_ is named like a face value
+    bool is_amount_ = false;    ///< the name of balance_ suggests a face value
     std::vector<Cell> members_; ///< the names of the last JSON object
     std::string likeliest_names_;
     char separator_ = 0;
     std::uint64_t line_ = 0;
-    std::unordered_map<std::string, std::uint64_t> lines_; ///< by code
+    std::unordered_map<std::string, std::uint64_t> lines_; ///< the line of each code
     std::int64_t sum_ = 0;
     std::size_t cards_ = 0, other_rows_ = 0, long_numbers_ = 0, rounded_numbers_ = 0, whole_numbers_ = 0;
     bool has_fractions_ = false, codes_have_digits_ = true, codes_have_blanks_ = false;
@@ -465,7 +465,7 @@ CardFile read_card_file(ByteSource source, const CatalogFileOptions& options) {
         return files::read_cards(text, options);
     } catch (const CatalogFileError& e) {
         std::string text = e.what();
-        // The usual message quotes the line, and so its code.
+        // Cut off the quoted line: it would reveal a card's code.
         if (!e.encodings.empty())
             text = text.substr(0, text.find(": --encoding")) + ", e.g. --encoding=windows-1252";
         throw CatalogFileError(files::replaced(text, " book", " card"), e.code);

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// Reads the gift cards of a former system from CSV, xlsx or JSON. card_names.txt has the names of the
-/// columns. No error shows more of a code than its last four characters.
+/// Reads the gift cards of a former system from CSV, xlsx or JSON. card_names.txt lists the known column
+/// names. Error messages show at most the last four characters of a code.
 #include <bookstore/shop/files/catalog_file.hpp>
 
 namespace bookstore::shop {

@@ -58,11 +58,11 @@ struct Rival {
     bool has_value = false, differs = false, is_computed = true; ///< in the rows so far
 };
 
-/// A condition of names.txt on the cells of another system's export, and its effect.
+/// A rule from names.txt for another system's export: a condition on a row's cells, and its effect.
 struct ExportRule {
     std::string_view effect, condition;
 };
-/// In the order of names.txt.
+/// Returns the rules for `system`, in the order of names.txt.
 std::vector<ExportRule> rules_of(std::string_view system);
 
 /// The first rows below a header.
@@ -103,7 +103,8 @@ struct Columns {
 
     // In purchase.cpp.
     void take_purchase_prices(const Sample& rows, const CatalogFileOptions& options);
-    /// Leaves in `book` only the purchase cells that its amounts bear out, or adds a remark that asks.
+    /// Keeps in `book` only the purchase cells that agree with the row's other amounts. If the amounts do not
+    /// add up, adds a remark that becomes a question to the user.
     void settle_purchase(const TextRecord& row, const CatalogFileOptions& options, RawBook& book) const;
 
     // In rivals.cpp.

@@ -41,7 +41,7 @@ bool has_trade_discounts(const Column& column, const Sample& rows) {
         if (value == 0) continue;
         if (is_usual_discount(value) || has_percent_sign(column, *row)) {
             balance += value >= 10 ? 1 : -1;
-        } else { // its row becomes a question
+        } else { // the user will be asked about this row
             ++others;
             may_be_amounts |= value != std::floor(value) || has_cents(text_at(*row, column.index));
         }
@@ -54,7 +54,7 @@ bool has_amount(const Columns& columns, std::string_view fields) {
                                [&](const Column& one) { return is_among(one.field, fields); });
 }
 
-/// A price may then be that of a pack.
+/// Whether the table has a column about packs, in which case a price may be per pack.
 bool has_packs(const Columns& columns) {
     return std::ranges::count(columns.all, "pack", &Column::kind) > 0;
 }
@@ -70,14 +70,15 @@ bool is_borne_out(const Column& column, const Columns& columns, const Sample& ro
     const bool is_total = column.field.ends_with("_total");
     if (is_total && columns.find("stock") == nullptr) return false;
     if (is_total && !has_amount(columns, "net plain") && !has_amount(columns, "discount")) {
-        // Nothing shows whether the total includes copies that did not come, or tax.
+        // Without a unit price or a discount, we cannot tell whether the total includes tax or undelivered
+        // copies.
         if (std::ranges::count(columns.all, "ordered", &Column::kind) > 0) return false;
         if (column.field == "line_total" && has_amount(columns, "tax") && !column.key.contains("net"))
             return false;
     }
     if (column.field == "line_total" && column.kind != "total" && !has_amount(columns, "list net plain") &&
         !has_mostly(rows, column.index, has_cents))
-        return false; // it may count copies
+        return false; // the column may count copies, not money
     if (!is_total && columns.is_delivery && has_packs(columns)) return false;
     // Reject a delivery's column that has only zeros: a packing slip may print 0 for every price.
     return !columns.is_delivery || rows[0]->is_object || has_numbers(column, rows) ||
@@ -94,7 +95,7 @@ Field possible_field(const Column& column, bool is_delivery) {
     return is_delivery && column.kind == "total" ? "purchase_total" : "";
 }
 
-/// The field that the column has in Columns::amounts; else empty.
+/// Returns the column's field for Columns::amounts, or an empty field if the column does not belong there.
 Field amount_field(Column column, const Columns& columns, const CatalogFileOptions& options) {
     const bool is_list = column.field == "price";
     if (!column.field.empty() && !is_list) return "";
@@ -102,7 +103,7 @@ Field amount_field(Column column, const Columns& columns, const CatalogFileOptio
     column.look_up_purchase(true);
     if (column.field == "purchase_discount") return "discount";
     if (column.kind == "percent") return mentions(column.name, word_list("taxes")) ? "tax" : "discount";
-    if (column.kind.empty() && // "Extra discount"
+    if (column.kind.empty() && // such as "Extra discount"
         std::ranges::any_of(split(word_list("discounts"), " "),
                             [&](std::string_view word) { return column.key.ends_with(word); }))
         return "discount";
@@ -113,8 +114,8 @@ Field amount_field(Column column, const Columns& columns, const CatalogFileOptio
     return column.field.empty() && column.kind == "price" ? "plain" : "net";
 }
 
-/// Whether, in each row with both, the column has from `least` to `most` of the selling price of one copy, or
-/// of all copies.
+/// Whether the column's value is between the fractions `least` and `most` of the selling price in every row
+/// that has both. A column of totals is compared with the selling price of all copies.
 bool is_share_of_list(const Column& column, double least, double most, const Columns& columns,
                       const Sample& rows) {
     const Column *list = columns.find("price"), *stock = columns.find("stock");
@@ -156,7 +157,8 @@ public:
         return number_at(row_, column->index);
     }
 
-    /// Only a net price may be 0: it is that of free copies.
+    /// Returns the row's amounts in the columns with these `fields`. Zeros are skipped, except in "net" and
+    /// "plain" columns, where 0 means free copies.
     std::vector<Amount> of(std::string_view fields) const {
         std::vector<Amount> found;
         for (const Column& column : columns_.amounts)
@@ -166,12 +168,13 @@ public:
         return found;
     }
 
-    /// Allows for prices that were rounded for each copy.
+    /// Whether two amounts are equal, allowing for a rounding error in the price of each copy.
     bool agree(double one, double other, double copies) const {
         return std::abs(one - other) <= 1.01 * copies * std::pow(10, -decimals_);
     }
 
-    /// Whether `sum` is `price` for so many copies, with or without the tax that the price may include.
+    /// Whether `sum` equals `gross`, the amount for all copies at `price`. Unless the price is net, `sum` may
+    /// also be `gross` without tax at one of the usual rates.
     bool is_sum(double sum, const Amount& price, double gross, double copies) const {
         return agree(sum, gross, copies) ||
                (price.column->field != "net" &&
@@ -180,8 +183,8 @@ public:
                 }));
     }
 
-    /// Whether `sum` is one of the prices for so many copies, less the row's discounts. A discount may be a
-    /// percentage, a fraction, or an amount for a copy or for the line.
+    /// Whether `sum` equals `copies` times one of the `prices`, less the row's discounts. A discount may be a
+    /// percentage, a fraction, an amount per copy or an amount for the whole line.
     bool is_discounted(double sum, std::string_view prices, double copies) const {
         const auto discounts = of("discount");
         return std::ranges::any_of(of(prices), [&](const Amount& price) {
@@ -214,7 +217,8 @@ public:
         return std::ranges::any_of(columns_.taken, is_free) || std::ranges::any_of(columns_.amounts, is_free);
     }
 
-    /// Whether a further discount is neither a margin nor the amount of the discount that is taken.
+    /// Whether the row has a second discount. A margin does not count, nor does the first discount repeated
+    /// as an amount of money.
     bool has_second_discount(double copies) const {
         const Column* first = columns_.find("purchase_discount");
         const double share = std::abs(at(first).value_or(0)) / 100;
@@ -228,8 +232,8 @@ public:
                });
     }
 
-    /// For a line without a readable total: whether an amount is mistyped, or only a word or an odd discount
-    /// says what the line costs. `is_percent`: the discounts are known to be percentages.
+    /// Checks a line that has no readable total. True if an amount is mistyped, or if the only information on
+    /// the cost is a word or an unusual discount. `is_percent`: the discounts are known to be percentages.
     bool is_unreadable(bool is_percent) const {
         bool has_terms = false, has_other = false;
         for (const Column& column : columns_.taken) {
@@ -255,7 +259,7 @@ public:
         return cell;
     }
 
-    /// "Qty: 10; Price: 20.00; Total: 150.00"
+    /// Returns the amounts for a message, such as "Qty: 10; Price: 20.00; Total: 150.00".
     std::string text() const {
         std::vector<std::string> parts;
         for (const Column& column : columns_.all)
@@ -285,7 +289,8 @@ Cell computed(double value, const Cell& source) {
             mark.empty() ? source.currency : mark};
 }
 
-/// For a line without a total. False if its prices and its discount contradict each other.
+/// Chooses the purchase cell for a line without a total. Returns false if the line's prices and discount
+/// contradict each other.
 bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     if (line.of("discount").empty()) return true;
     const auto lists = line.of("list"), plain = line.of("plain");
@@ -294,7 +299,7 @@ bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     const std::string_view gross = lists.empty() ? "plain" : "list";
     if (lists.empty() && !has_two_prices && !plain.empty() && book.has("purchase_discount") &&
         (nets.empty() || line.is_plain_sum(nets[0].value, gross, 1)))
-        book.put("price", line.cell_of(*plain[0].column)); // the shop takes the discount off it
+        book.put("price", line.cell_of(*plain[0].column)); // the shop applies the discount to this price
     const bool has_one_discount = !line.has_second_discount(copies);
     if (nets.empty()) return has_one_discount;
     for (const auto& [column, value] : nets)
@@ -312,7 +317,8 @@ bool settle_prices(const LineAmounts& line, double copies, RawBook& book) {
     return value == 0 || (has_one_discount && line.of(gross).empty() && mentions(column->name, "net nett"));
 }
 
-/// False if no reading of the line gives its total.
+/// Sets the purchase total of a line that has a total. Returns false if the line's prices and discounts
+/// cannot explain that total.
 bool settle_total(const LineAmounts& line, double total, double copies, RawBook& book) {
     const Cell written = book.cells.at("purchase_total");
     if (!line.gives(total, copies)) {
@@ -387,7 +393,7 @@ void Columns::take_purchase_prices(const Sample& rows, const CatalogFileOptions&
                        : column.field == "line_total" ? "purchase_total"
                                                       : option_field(column.field);
         if (column.field.empty() || !has_numbers(column, rows)) continue;
-        constexpr double trade_share_max = 0.78; // any more may be the selling price without tax
+        constexpr double trade_share_max = 0.78; // a higher share may be the selling price without tax
         const bool is_trade_price = is_vague && is_delivery && column.field == "purchase_price" &&
                                     !has_packs(*this) &&
                                     is_share_of_list(column, 0, trade_share_max, *this, rows);
@@ -408,7 +414,7 @@ void Columns::settle_purchase(const TextRecord& row, const CatalogFileOptions& o
         static_cast<double>(parse_count(book.text("stock"), 0).value_or(book.has("stock") ? 0 : 1));
     const auto total = book.has("purchase_total") ? line.at(find("purchase_total")) : std::nullopt;
     if (!total && (book.has("purchase_price") || book.has("net_price") || book.has("purchase_discount")))
-        book.cells.erase("purchase_total"); // a word such as "TBC"
+        book.cells.erase("purchase_total"); // the cell has a word such as "TBC"
     const auto is_credit = [](const Remark& one) { return one.role == "total" && one.text.starts_with('('); };
     if (copies <= 0 || total.value_or(0) < 0 || std::ranges::any_of(book.remarks, is_credit)) return;
     const bool is_chosen =

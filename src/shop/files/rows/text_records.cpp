@@ -47,7 +47,8 @@ std::string declared_encoding(std::string_view bytes) {
     return name == "iso-8859-1" ? "windows-1252" : name; // as Windows programs mean it
 }
 
-/// The text around the byte at `at`, and further words that have other bytes beyond ASCII.
+/// Returns a sample that helps to identify the encoding: the text around the byte at `at`, and later words
+/// with other non-ASCII bytes.
 std::string telling_sample(std::string_view bytes, std::size_t at) {
     constexpr std::size_t context_bytes = 40;
     const std::size_t first = std::max(bytes.find_last_of("\r\n>", at) + 1, at - std::min(at, context_bytes));

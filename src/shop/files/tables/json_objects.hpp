@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The objects of a JSON file, for tables of other things than books.
+/// Reads the objects of a JSON file as table rows, for data other than books.
 #include "shop/files/rows/text_records.hpp"
 
 namespace bookstore::shop::files {

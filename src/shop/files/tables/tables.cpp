@@ -397,8 +397,10 @@ private:
         rounding_ += 0.005;
     }
 
-    /// For a row that is no book. False if it gives a discount on a whole delivery, or a total that neither
-    /// the lines nor another row, such as freight or tax, bear out.
+    /// Checks a row of a delivery that is not a book. Returns false in two cases:
+    /// - The row gives a discount on the whole delivery.
+    /// - The row gives a total that differs from the sum of the lines, and nothing, such as freight or tax,
+    ///   explains the difference.
     bool fits_line_totals(const TextRecord& row) {
         if (!columns_.is_delivery || std::ranges::none_of(columns_.taken, is_purchase_field, &Column::field))
             return true;
@@ -423,7 +425,7 @@ private:
         if (!total || all == 0 || has_other_costs_ || (!has_money(row) && is_sum(std::llround(*total))) ||
             (*total > all && std::ranges::contains(columns_.amounts, "tax", &Column::field)))
             return true;
-        constexpr std::size_t footer_rows_max = 5; // "of which VAT" follows its total
+        constexpr std::size_t footer_rows_max = 5; // a row such as "of which VAT" may follow the total
         while (ahead_.size() < footer_rows_max && read_ahead()) {
         }
         for (const TextRecord& below : ahead_ | std::views::take(footer_rows_max))
@@ -461,9 +463,11 @@ private:
     std::set<std::size_t> books_;                     ///< the book_key() of a workbook's codes and titles
     std::uint64_t last_book_ = 0;                     ///< its line
     std::int64_t last_copies_ = 0;                    ///< of that book
-    std::valarray<double> line_totals_{0, 0, 0};      ///< since the top, the last total and the last heading
-    double rounding_ = 0.001;                         ///< by which their sum may be off
-    bool has_other_costs_ = false;                    ///< an amount so far is not in line_totals_
+    /// Three running sums of the line totals: since the top, since the last total, and since the last
+    /// heading.
+    std::valarray<double> line_totals_{0, 0, 0};
+    double rounding_ = 0.001;      ///< the rounding error allowed in these sums
+    bool has_other_costs_ = false; ///< an amount was seen that line_totals_ lacks
     EmptyRows empty_rows_;
     bool are_parcels_ = false, is_foreign_ = false;
     bool names_arrival_ = false; ///< a heading or a column says that the table lists copies that have come

@@ -28,7 +28,8 @@ std::string without_hidden_decimals(const Cell& cell, int decimals) {
                                                      : std::string(unwrapped(cell.text));
 }
 
-/// The cost of `copies` if `rounded` has lost decimals of the price in `cell`.
+/// Returns the total cost of `copies` at the exact price in `cell`. Returns nothing unless `rounded` has lost
+/// decimals of that price.
 std::optional<std::int64_t> unrounded_total(const Cell& cell, std::int64_t rounded, std::int64_t copies,
                                             int decimals) {
     const std::string digits = split_quantity(without_hidden_decimals(cell, decimals)).number;
@@ -104,7 +105,8 @@ bool is_own_code(Field kind, const std::string& text) {
     return kind != "isbn" || !is_digit(text.front()) || digits < 9 || digits > 10;
 }
 
-/// A barcode that a spreadsheet has saved as a number loses its separators, and a UPC gets its zero back.
+/// Returns the barcode as a scanner reads it. If a spreadsheet has saved it as a number, removes the
+/// separators and restores a UPC's leading zero.
 std::string as_scanned(const std::string& barcode) {
     constexpr std::size_t digits_min = 8, upc_digits = 12;
     std::string digits = split_quantity(barcode).number;
@@ -290,7 +292,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
     if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
         sign = !digits.contains(',') ? ',' : '.';
-    // A delivery has asked about a price such as 8.125 before it comes here.
+    // In a delivery, the user has already been asked about an ambiguous price such as 8.125.
     const bool is_confirmed_fraction =
         options_.purpose == Purpose::delivery && is_among(field, "purchase_price net_price");
     auto value = parse_grouped(digits, options_.decimals, sign);
@@ -318,8 +320,8 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
     return value;
 }
 
-/// Uses the first that the row has: the line's total, the purchase price, the discount, or the net price. A
-/// catalogue prefers the price to the total.
+/// Uses the first of these that the row has: the line's total, the purchase price, the discount, the net
+/// price. In a catalogue, the purchase price comes before the total.
 std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, BookRow& row) {
     const bool is_delivery = options_.purpose == Purpose::delivery;
     if (is_delivery && row.book.stock == 0) return std::nullopt;
@@ -345,7 +347,7 @@ std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, Bo
                                     ? parse_count(raw.text("line_copies"), decimal_sign()).value_or(0)
                                     : row.book.stock;
     if (copies <= 0 || row.book.stock <= 0) return std::nullopt;
-    // An answer may have changed the number of copies.
+    // Scale the total: the user's answer to a question may have changed the number of copies.
     const double total =
         static_cast<double>(*paid) * (static_cast<double>(row.book.stock) / static_cast<double>(copies));
     if (total < 0 || total > static_cast<double>(amount_max))
@@ -410,8 +412,8 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
     return std::nullopt;
 }
 
-/// The row's SKU unless that is its ISBN. Goods without an ISBN have only the SKU for the scanner, so their
-/// barcode takes its place. Any other own code only stands in for a missing SKU.
+/// Returns the row's SKU, unless it is the row's ISBN. For goods without an ISBN, the barcode replaces the
+/// SKU, because a scan can find them only by SKU. Any other non-ISBN code is used only if the SKU is missing.
 std::optional<std::string> BookValues::sku_of(const RawBook& raw, BookRow& row) const {
     std::string sku(raw.text("sku"));
     if (raw.is_own && !sku.empty()) return sku;

@@ -182,7 +182,7 @@ const Column* RowMapper::meeting(std::string_view condition, const TextRecord& r
             unusual = &column;
     }
     if (!texts.empty() && is_among(effect, "listed counter_only untracked"))
-        book.put(effect, {effect == "listed" ? "true" : "false"}); // unless a rule holds
+        book.put(effect, {effect == "listed" ? "true" : "false"}); // the default; a rule may override it
     if (wanted == "*") return unusual;
     if (wanted == "~")
         all_fit = !texts.empty() && first_cells_.try_emplace(condition, texts).first->second != texts;
@@ -192,7 +192,7 @@ const Column* RowMapper::meeting(std::string_view condition, const TextRecord& r
 void RowMapper::apply_rules(const TextRecord& row, RawBook& book) {
     std::set<Field> met;
     for (const auto& [effect, conditions] : rules_of(columns_.system)) {
-        // The user's choice of a column or of a default stock comes first.
+        // A column or a default stock that the user has chosen overrides the rule.
         if (met.contains(effect) || options_.columns.contains(std::string(effect)) ||
             (effect == "other-price" && options_.columns.contains("price")) ||
             (effect == "other-tax" && options_.columns.contains("tax_class")) ||
@@ -258,7 +258,8 @@ bool RowMapper::follow_effects(RawBook& book) {
 bool RowMapper::complete_shopify(const TextRecord& row, RawBook& book) {
     const std::string variant = join(texts_of(row, "option"), " / ");
     if (variant != "Default Title") book.put("variant", {variant});
-    // "Emma (signed)" and "Emma - Used" have the ISBN of the plain book, which must not sell them.
+    // "Emma (signed)" and "Emma - Used" share the ordinary book's ISBN. Make them variants, so that they are
+    // not sold as the ordinary book.
     const std::string title = replaced(book.text("title"), " - ", "(");
     if (const auto parts = split(title, "([");
         parts.size() > 1 && is_among(key_of(parts.back()), word_list("special-copy")))
@@ -279,7 +280,8 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     for (const Field field : {"title", "topic"}) // WordPress stores "&" as "&amp;"
         set_cell(book, field, html_to_text(book.text(field)));
     set_cell(book, "cover", std::string(book.text("cover").substr(0, book.text("cover").find(", "))));
-    // A variation's empty tax class is the standard one. Only "parent" takes that of its product.
+    // In a variation, an empty tax class means the standard class. Only "parent" inherits the product's
+    // class.
     const bool has_standard_tax = !book.has("tax_class");
     for (const Field field : {"tax_class", "stock"})
         if (book.text(field) == "parent") book.cells.erase(field);

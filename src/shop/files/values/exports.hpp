@@ -14,10 +14,10 @@ public:
     /// WooCommerce lists variations anywhere after their product, so all products with variations are kept.
     static constexpr std::size_t products_bytes_max = 64u << 20;
 
-    /// The copies that customers may order of a product that was sold beyond its stock.
+    /// How many copies customers may backorder of a product that the former system sold when out of stock.
     static constexpr std::int64_t backorders_max = 100;
 
-    /// All must outlive this object.
+    /// The arguments must outlive this object.
     RowMapper(const Columns& columns, const CatalogFileOptions& options, Notes& notes)
         : columns_(columns), options_(options), notes_(notes) {}
 
@@ -31,9 +31,9 @@ private:
     void take_shop_values(const TextRecord& row, RawBook& book);
     /// The column that meets a condition of names.txt such as "status=draft", or null.
     const Column* meeting(std::string_view condition, const TextRecord& row, RawBook& book, Field effect);
-    /// Gives `book` a cell for the effect of each of the system's rules.
+    /// Applies the system's rules from names.txt, and stores each rule's effect as a cell of `book`.
     void apply_rules(const TextRecord& row, RawBook& book);
-    /// Turns those cells into values, notes and questions. False if the row is no book.
+    /// Turns the cells from apply_rules() into values, notes and questions. False if the row is not a book.
     bool follow_effects(RawBook& book);
     bool complete_shopify(const TextRecord& row, RawBook& book);
     bool complete_woocommerce(const TextRecord& row, RawBook& book);
@@ -44,7 +44,8 @@ private:
     const Columns& columns_;
     const CatalogFileOptions& options_;
     Notes& notes_;
-    std::map<std::string_view, std::string> first_cells_;                      ///< by a condition with "~"
+    /// For each condition with "~": the first text seen, with which later rows are compared.
+    std::map<std::string_view, std::string> first_cells_;
     RawBook latest_product_;                                                   ///< of Shopify and Wix
     std::unordered_map<std::string, std::shared_ptr<const RawBook>> products_; ///< of WooCommerce
     std::size_t products_bytes_ = 0;

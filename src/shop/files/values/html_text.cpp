@@ -71,7 +71,7 @@ struct PlainText {
     }
 };
 
-/// Replaces the entities that are no markup: libxml2 knows only those of HTML 4.
+/// Decodes named entities, except markup such as &lt;, because libxml2 knows only those of HTML 4.
 std::string with_letters(std::string_view html) {
     constexpr std::size_t name_bytes_max = 10;
     std::string text;
@@ -109,11 +109,12 @@ std::string html_to_text(std::string_view marked_up) {
         has_any_part(lower, "</ /> <p> <b> <i> <br <li <div <img <!--");
     std::string html =
         "<body>" + with_letters(has_tags ? std::string(marked_up) : replaced(marked_up, "<", "&lt;"));
-    // The parser looks for each end tag among all open elements. Start tags separate the text as well.
+    // The parser searches all open elements for each end tag, which is slow if there are many. So turn end
+    // tags into start tags, which separate the text just as well.
     constexpr std::ptrdiff_t nested_tags_max = 5'000;
     if (std::ranges::count(html, '<') > nested_tags_max) {
         html = replaced(html, "</", "<\1");
-        for (const char* end : {"style", "STYLE", "script", "SCRIPT"}) // these would hide all that follows
+        for (const char* end : {"style", "STYLE", "script", "SCRIPT"}) // unclosed, these hide all later text
             html = replaced(html, std::string("<\1") + end, std::string("</") + end);
         html = replaced(html, "<\1", "<");
     }
