@@ -38,11 +38,11 @@ boost::asio::awaitable<std::vector<ReplicaAddress>> find_replicas(Context& conte
 boost::asio::awaitable<base::result<http::Response>>
 send_to(Context& context, const net::Endpoint& to, std::string secret, http::Verb verb, std::string target);
 
-/// Asks `process` for its readiness and its metrics, and a frontend also for its status. Each question may
-/// take `time`. Returns the text of the metrics.
+/// Asks `process` for its readiness and its metrics, and a frontend also for its status. `time` limits each
+/// request. Returns the text of the metrics.
 boost::asio::awaitable<std::string> ask_process(Context& context, findings::Process& process,
                                                 base::Duration time);
-/// Asks all at once.
+/// Calls ask_process() for all `processes` concurrently.
 boost::asio::awaitable<findings::Facts> ask_processes(Context& context, std::vector<ReplicaAddress> processes,
                                                       base::Duration time = base::seconds(3));
 

@@ -29,8 +29,9 @@ bool cannot_serve(int status) {
     return status == 502 || status == 503 || status == 504;
 }
 
-/// Nothing when the attempt has an answer for the command. Only the type not-done says that the call was not
-/// executed; another refusal, or an answer that is no HTTP, leaves that open.
+/// Classifies a failed attempt; returns nothing if the command can use the response. Only the problem type
+/// not-done proves that the request was not executed. After any other 502, 503 or 504, or a malformed
+/// response, the outcome is unknown.
 std::optional<boost::system::error_code> failure_of(const result<http::Response>& attempt) {
     if (attempt && !cannot_serve(attempt->status)) return std::nullopt;
     if (attempt && attempt->body.contains(http::not_done_type)) return Errc::not_ready;

@@ -21,13 +21,15 @@ std::string currency_in(const std::filesystem::path& folder) {
     return code;
 }
 
-/// Fixes the currency. The catalog's copy goes, so that the owner has one file to remove after a mistake.
+/// Stores the currency permanently in the data directory. Removes the catalog's copy, so that the owner has
+/// only one file to delete if the currency was a mistake.
 void fix_currency(const std::filesystem::path& data_dir, const std::string& code) {
     storage::write_currency(data_dir, code);
     std::filesystem::remove(data_dir / "catalog" / storage::currency_file);
 }
 
-/// Replays the whole log in `folder`: an entry that is not committed yet may still be.
+/// Whether the catalog in `folder` has an order or a gift card. Replays the whole log, because an uncommitted
+/// entry may still be committed later.
 bool has_sale(const std::string& folder) {
     shop::CatalogState state;
     std::uint64_t applied = storage::check_sqlite_state(folder, state).index;
@@ -96,7 +98,7 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
             const auto answer = co_await roles::call_process(context_.transport, catalog,
                                                              roles::method::fetch_journal, head, deadline);
             if (answer && answer->last_order != shop::OrderNumber{}) store();
-            // A sale of only gift cards has no order number.
+            // A sale of only gift cards has no order number, so look for a gift card, too.
             if (answer && !is_stored_ && answer->journal.head.number != no_cards_at_) {
                 const auto card =
                     co_await roles::catalog::first_gift_card(context_.transport, catalog, deadline);

@@ -1,9 +1,9 @@
 #pragma once
 /// \file
 /// Plain purchases record no currency, so changing the shop's currency would change their amounts' meaning.
-/// From the first sale on, each process therefore keeps the currency in its data directory. A process learns
-/// of that sale only afterwards, so until then each member of the catalog group keeps the currency beside its
-/// log.
+/// From the first sale on, each process therefore stores the currency in its data directory. A process learns
+/// of that sale with a delay. To cover the delay, each member of the catalog group also stores the currency
+/// beside its log.
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::server {
@@ -11,11 +11,12 @@ namespace bookstore::server {
 /// Throws cluster::ConfigError if the data directory of `config` has another currency.
 void require_stored_currency(const cluster::Config& config);
 
-/// Stores the former currency if `config` has a new one, and the catalog's data in its directory has a sale.
-/// Blocks. The caller has locked the directory.
+/// If the local catalog has a sale in a currency other than that of `config`, stores the sale's currency in
+/// the data directory. Blocks. The caller must have locked the directory.
 void recover_currency(const cluster::Config& config);
 
-/// Returns `disks`, which write the currency whenever they open the catalog's log. `config` outlives them.
+/// Wraps `disks` so that opening the catalog's disk also writes the currency beside its log, unless the data
+/// directory already has one. `config` must outlive the result.
 roles::Disks with_currency(roles::Disks disks, const cluster::Config& config);
 
 /// Thread: the loop. Everything in `context` outlives it.

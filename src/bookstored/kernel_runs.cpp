@@ -35,8 +35,8 @@ bool KernelRuns::watch(std::uint64_t session, std::function<void()> on_end) {
     const ucred run = connect_local(socket, name_of_run(session));
     if (run.pid == 0 || run.uid != ::geteuid()) return false;
 
-    // If the pid belongs to another process by now, the frontend has ended already. So no report comes too
-    // early.
+    // The pid may have been reused by now, but only if the frontend has already ended. So a live frontend is
+    // never reported as dead.
     const auto pidfd = static_cast<int>(::syscall(SYS_pidfd_open, run.pid, 0));
     if (pidfd < 0) {
         const std::error_code failure(errno, std::system_category());
@@ -52,7 +52,8 @@ bool KernelRuns::watch(std::uint64_t session, std::function<void()> on_end) {
 void KernelRuns::wait_for_end(Processes::iterator process, std::function<void()> on_end) {
     auto check = [this, process, report = std::move(on_end)](boost::system::error_code failure) mutable {
         if (failure) return;
-        // Asio may end a wait for an event of a descriptor that was closed just before this one was opened.
+        // Asio can wake this wait with a stale event of a closed descriptor that had the same number. So
+        // check that the process has really ended.
         pollfd ended{.fd = process->native_handle(), .events = POLLIN, .revents = 0};
         if (::poll(&ended, 1, 0) != 1 || (ended.revents & POLLIN) == 0)
             return wait_for_end(process, std::move(report));

@@ -12,10 +12,10 @@
 
 namespace bookstore::server {
 
-/// Sees the processes of the same user, network namespace and pid namespace.
+/// Can watch only processes with the same user, network namespace and pid namespace as this one.
 class KernelRuns final : public roles::LocalRuns {
 public:
-    /// Each takes a descriptor. The leases of further frontends on this host run out.
+    /// Each watched process needs a descriptor. If an unwatched frontend dies, its lease has to expire.
     static constexpr std::size_t watched_max = 32;
 
     KernelRuns(boost::asio::io_context& loop, base::Scheduler& scheduler)

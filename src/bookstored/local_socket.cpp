@@ -16,7 +16,7 @@ boost::asio::local::stream_protocol::endpoint abstract_address(std::string_view 
 
 ucred connect_local(LocalSocket& socket, std::string_view name) {
     boost::system::error_code failure;
-    // connect() would wait for as long as the queue of a stopped process is full.
+    // Use a non-blocking socket: connect() would otherwise block while a stopped process's backlog is full.
     socket.open({}, failure);
     if (!failure) socket.non_blocking(true, failure);
     if (failure) return no_peer;

@@ -17,7 +17,8 @@ namespace bookstore::server {
 
 using LocalSocket = boost::asio::local::stream_protocol::socket;
 
-/// Connects without waiting. Returns the process that listens on `name`: see peer_of().
+/// Connects without blocking. Returns the credentials of the process that listens on `name`, as peer_of()
+/// does.
 ucred connect_local(LocalSocket& socket, std::string_view name);
 /// The pid is 0 if there is no peer, or if it lives in a pid namespace that this process cannot see.
 ucred peer_of(LocalSocket& socket);

@@ -76,9 +76,11 @@ void return_large_buffers() {
 #endif
 }
 
-/// A fatal signal, such as the watchdog's SIGABRT, writes its name and the stack to stderr.
+/// Installs handlers that write the name of a fatal signal, such as the watchdog's SIGABRT, and a stack trace
+/// to stderr.
 void report_crashes() {
-    // Abseil's own unwinder needs frame pointers. The first call of backtrace() loads a library.
+    // Use backtrace(), because Abseil's own unwinder needs frame pointers. Call it once now: its first call
+    // loads a library, which is unsafe in a signal handler.
     void* first = nullptr;
     ::backtrace(&first, 1);
     absl::SetStackUnwinder([](void** frames, int* sizes, int depth_max, int, const void*, int* dropped) {
@@ -87,8 +89,8 @@ void report_crashes() {
         return ::backtrace(frames, depth_max);
     });
     absl::InitializeSymbolizer(program_invocation_name);
-    absl::InstallFailureSignalHandler({.call_previous_handler = true}); // such as a sanitizer's
-    std::signal(SIGTERM, SIG_DFL);                                      // is no crash
+    absl::InstallFailureSignalHandler({.call_previous_handler = true}); // a sanitizer may have one
+    std::signal(SIGTERM, SIG_DFL);                                      // SIGTERM is not a crash
 }
 
 bool has_public_listener(const cluster::Config& config) {

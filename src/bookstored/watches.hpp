@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// The checks that a process makes beside its role. They report facts; src/services/findings judges them.
+/// Background checks that a process runs in addition to its role. They only report facts, which
+/// src/services/findings evaluates.
 #include <filesystem>
 #include <thread>
 

@@ -10,7 +10,7 @@
 namespace bookstore::cluster {
 namespace {
 
-/// Between two rounds of a call that searches for the leader, unless set_leader() names one meanwhile.
+/// The longest pause between two rounds of a search for the leader. set_leader() ends the pause early.
 constexpr base::Duration pause_max = base::milliseconds(50);
 /// After this time a waiting call checks whether it may start its own search.
 constexpr base::Duration recheck_interval = base::milliseconds(200);
@@ -37,10 +37,10 @@ struct LeaderClient::Search {
     std::size_t active = 0;  ///< calls that go round all members meanwhile
     std::uint64_t finds = 0; ///< how often a leader has answered or was named
     std::uint64_t names = 0; ///< how often a leader was named
-    /// Weak, because these calls own this object.
+    /// The pointers are weak to avoid a cycle: the calls own this object.
     using Calls = std::deque<std::weak_ptr<net::Promise<bool>>>;
-    Calls waiting; ///< for the searches of others, each for recheck_interval or less
-    Calls pausing; ///< between two rounds
+    Calls waiting; ///< calls that wait for another call's search, for at most recheck_interval
+    Calls pausing; ///< calls that pause between two rounds of their own search
 
     static boost::asio::awaitable<void> wait_in(Calls& calls, base::Scheduler& scheduler,
                                                 base::TimePoint until) {

@@ -71,7 +71,7 @@ bool LeaseTable::is_admitted(FrontendSession who) const {
     return holder != admitted_.end() && holder->second == who.session;
 }
 
-// A death is no registration: the next run of that frontend may have a lease of a predecessor.
+// Does not mark the frontend as registered, because its next run may hold a lease from a previous leader.
 void LeaseTable::died(FrontendSession who) {
     if (!frontends_.contains(who.frontend)) return;
     if (is_admitted(who)) admitted_.erase(who.frontend);

@@ -93,7 +93,8 @@ awaitable<int> change_members(Context& context, std::string group, http::ClientR
     co_return 0;
 }
 
-/// `name`: "catalog-1". Only the leader answers, so the request is repeated until that replica does.
+/// Makes the replica `name`, such as "catalog-1", the leader of its group. Only the current leader answers
+/// the request, so it is repeated until the answer comes from that replica.
 awaitable<int> let_lead(Context& context, std::string name) {
     const std::string secret = read_cluster_secret(context.options);
     const auto replicas = co_await find_replicas(context);

@@ -204,10 +204,11 @@ awaitable<void> store_and_read_back(Context& context, Restic& restic, std::vecto
     }
 }
 
-/// Warns if old snapshots remain, and throws if too many days have piled up.
+/// Removes the expired snapshots. Warns if some remain, and throws if they cover too many days.
 awaitable<void> forget_old_snapshots(Context& context, Restic& restic, std::size_t keep) {
     constexpr std::size_t locked_days_max = 7;
-    constexpr std::size_t refused_days_max = 60; // the owner of an append-only key removes them now and then
+    // This limit is high because an append-only key cannot remove snapshots. The owner does that by hand.
+    constexpr std::size_t refused_days_max = 60;
     auto snapshots = co_await list_snapshots(restic);
     const base::WallTime now = context.scheduler.wall_now();
     std::vector<std::string> forget = expired_snapshots(snapshots, keep, now);

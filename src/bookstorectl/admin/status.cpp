@@ -19,7 +19,8 @@ using boost::asio::awaitable;
 using roles::find_member, roles::member_or_default;
 namespace json = boost::json;
 
-constexpr base::Duration answer_time_max = base::seconds(3); ///< a paused process delays the status this long
+/// The time limit for each process's answer. A paused process delays the output by this much.
+constexpr base::Duration answer_time_max = base::seconds(3);
 
 /// The answer of /v1/status comes from a frontend of any version: members that are missing are shown as "-".
 std::string text(const json::value& from, std::string_view name) {
@@ -183,7 +184,7 @@ std::string show_status(const json::value& status, const Style& style) {
     return out + show_findings(member_or_default<json::array>(status, "findings"), style);
 }
 
-/// Scripts read the indented lines.
+/// Formats the summary, followed by an indented line for each entry of `missing`. Scripts parse those lines.
 std::string show_missing(const std::vector<std::string>& missing, const std::set<std::string>& absent,
                          const Style& style) {
     const std::string without = " without " + boost::join(absent, ", ");
@@ -204,8 +205,8 @@ bool lacks_lease(const json::value& status) {
     return find_member<bool>(member_or_default<json::value>(status, "lease"), "live") == false;
 }
 
-/// The status of a frontend, with the states that the processes have just given themselves: a frontend learns
-/// of a change only at its next heartbeat.
+/// Returns a frontend's status, updated with the state that each process has just reported. The frontend's
+/// own view may be stale, because it learns of a change only at its next heartbeat.
 json::object current_status(const Context& context, const std::vector<ReplicaAddress>& processes,
                             const findings::Facts& facts, const std::set<std::string>& absent) {
     const auto rank = [&](const findings::Process& one) {
@@ -240,7 +241,7 @@ json::object current_status(const Context& context, const std::vector<ReplicaAdd
     return status;
 }
 
-/// The names of --without. "catalog-leader" is the process that leads now.
+/// Returns the processes that --without names. "catalog-leader" and "order-leader" mean the current leaders.
 std::set<std::string> absent_processes(const Options& options, const findings::Facts& facts) {
     std::vector<std::string> names;
     if (const auto given = options.setting("without"))
@@ -250,7 +251,7 @@ std::set<std::string> absent_processes(const Options& options, const findings::F
         if (name == "catalog-leader" || name == "order-leader") {
             const findings::Process* leader = findings::leader_of(facts, name.substr(0, name.find('-')));
             absent.insert(leader != nullptr ? leader->name
-                                            : name); // without a leader, it has no votes to spare
+                                            : name); // a group without a leader can spare no voter
         } else if (std::ranges::contains(facts.processes, name, &findings::Process::name)) {
             absent.insert(name);
         } else {
@@ -263,7 +264,8 @@ std::set<std::string> absent_processes(const Options& options, const findings::F
     return absent;
 }
 
-/// The frontend asks the processes, so this host need not reach them.
+/// Gets a fresh status from a frontend. The frontend polls the processes, so this host needs no route to
+/// them.
 awaitable<json::object> ask_frontend(Context& context) {
     auto request = request_to(http::Verb::get, "/v1/status");
     request.headers.emplace_back("Cache-Control", "no-cache");

@@ -14,7 +14,7 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// So many rows are named for each reason.
+/// The report lists at most this many rows for each reason.
 constexpr std::int64_t named_cards_max = 100;
 
 struct CardOutcome {
@@ -24,7 +24,8 @@ struct CardOutcome {
     bool is(std::string_view result) const { return answer.result == result; }
     bool changes() const { return is(shop::import_result::added) || is(shop::import_result::updated); }
     bool conflicts() const { return is(shop::import_result::differs) || is(shop::card_result::used); }
-    /// The shop's word, unless the file's reason is all there is to say.
+    /// Returns the shop's result. For a row that is left out and neither changes nor conflicts with a card,
+    /// returns why it is left out.
     std::string reason() const {
         return row.left_out.empty() || changes() || conflicts() ? answer.result : std::string(row.left_out);
     }
@@ -51,13 +52,15 @@ awaitable<void> send_cards(Context& context, std::vector<CardOutcome>& cards,
         require_success(response);
         const auto answers = parse<shop::CardsImported>(response).results;
         if (answers.size() != part.size()) throw CommandFailed("the shop did not answer for each card");
-        // If an answer was lost, the repeated request finds its own changes.
+        // If an answer was lost, the retry reports the cards that the first attempt changed as `same`. Keep
+        // the preview's result for those cards.
         for (const auto& [card, answer] : std::views::zip(part, answers))
             if (dry_run || answer.result != shop::import_result::same) card->answer = answer;
     }
 }
 
-/// Each preview knows only its own batch. Cards are numbered from 1 without gaps.
+/// Throws if `added` more cards would exceed the shop's limit. The preview cannot check this, because it sees
+/// one batch at a time. Cards are numbered from 1 without gaps, so one query is enough.
 awaitable<void> require_room(Context& context, std::size_t added) {
     const http::Response response = co_await fetch(
         context.shop, "/v1/gift-cards?after=" + std::to_string(shop::GiftCard::count_max - added));
@@ -66,7 +69,7 @@ awaitable<void> require_room(Context& context, std::size_t added) {
                             " cards; nothing was imported");
 }
 
-/// Empty if the row needs no mention.
+/// Returns the warning for the card's row, or an empty string if there is none.
 std::string remark_on(const CardOutcome& card, int decimals) {
     static const std::map<std::string_view, std::string> left_out{
         {"disabled", "it is not active"},
@@ -89,7 +92,8 @@ std::string remark_on(const CardOutcome& card, int decimals) {
                 : "");
 }
 
-/// `is_stopped`: nothing was sent, because balances differ. Returns the exit status.
+/// Prints the outcome and returns the exit status. `is_stopped` means that nothing was imported because some
+/// cards conflict with the shop's.
 int report_cards(Context& context, const std::vector<CardOutcome>& cards, int decimals, bool is_stopped) {
     std::map<std::string, std::int64_t> counts;
     std::int64_t sum = 0, change = 0, left_out = 0;
@@ -168,7 +172,8 @@ awaitable<int> import_cards(Context& context, std::string file) {
     cards.reserve(read.rows.size());
     for (shop::CardRow& row : read.rows)
         cards.push_back({std::move(row)});
-    // Cards that are left out go with a balance of 0, because an earlier import may have added them.
+    // The preview includes the cards that are left out, with a balance of 0, because an earlier import may
+    // have added them.
     co_await send_cards(context, cards, [](const CardOutcome& card) { return !card.row.code.empty(); }, true);
     const auto added = std::ranges::count_if(
         cards, [](const CardOutcome& card) { return card.is(shop::import_result::added); });

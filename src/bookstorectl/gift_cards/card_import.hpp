@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// `gift-cards import`.
+/// The command `gift-cards import`.
 #include "bookstorectl/command.hpp"
 
 namespace bookstore::ctl {

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// A file of books that the command line names: the options for reading it. Loop thread only.
+/// Opens a file of books that the command line names, and parses the options for it. Loop thread only.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -27,8 +27,8 @@ boost::asio::awaitable<std::string> find_currency(Context& context, shop::Catalo
 /// Throws UsageError and CatalogFileError.
 shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options);
 
-/// The file with this name; "-" is the standard input. A pipe may never end, so it has a limit. The function
-/// and its result throw CatalogFileError.
+/// Opens the file `name`; "-" is the standard input. A pipe may never end, so at most `pipe_mb_max` MB are
+/// read from one. Both this function and the returned source throw CatalogFileError.
 shop::ByteSource open_input(const std::string& name, std::uint64_t pipe_mb_max = 2'048);
 
 /// Lets the loop notice a signal. Throws CommandFailed after one.

@@ -14,7 +14,7 @@ using ImportKind = ImportReport::Kind;
 
 /// The result of reading a file to its end.
 struct FileSurvey {
-    std::string defaults; ///< JSON
+    std::string defaults; ///< CatalogFile::defaults() as JSON
     std::uint64_t highest_id = 0;
     bool counts_shelf = false, has_if_known = false;
 };

@@ -168,7 +168,8 @@ std::int64_t total_of(const ImportReport& report) {
     return std::llround(std::min(sum, 1e18));
 }
 
-/// A line to compare with the invoice. Empty if the file has no purchase prices.
+/// Formats the delivery's total, for comparison with the supplier's invoice. Returns an empty string if the
+/// file has no purchase prices.
 std::string show_total(const ImportReport& report) {
     const DeliveryCosts& costs = report.costs;
     if (costs.priced == 0) return "";

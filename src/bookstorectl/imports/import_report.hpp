@@ -40,11 +40,14 @@ struct BookDifference {
     bool taken = false; ///< the import would take the file's values
 };
 
-/// What the lines of a delivery cost.
+/// The purchase cost of a delivery, summed over its rows.
 struct DeliveryCosts {
-    double sum = 0;                        ///< in the smallest unit
-    std::map<ItemId, double> of_own_price; ///< the multiples of the shop's prices that discounts leave
-    std::uint64_t priced = 0, unpriced = 0, discounted = 0; ///< copies; the priced include the discounted
+    double sum = 0; ///< in the currency's smallest unit
+    /// Covers the rows that give a discount off the shop's own price. Multiply each value by that book's
+    /// price to get the cost.
+    std::map<ItemId, double> of_own_price;
+    /// These count copies. `priced` includes `discounted`.
+    std::uint64_t priced = 0, unpriced = 0, discounted = 0;
 
     void add(const shop::BookRow& row, ItemId item);
 };
@@ -71,7 +74,7 @@ struct ImportReport {
     std::uint64_t copies = 0;       ///< of a delivery or a count
     std::vector<shop::Book> booked; ///< its books, with their stock afterwards
     DeliveryCosts costs;
-    std::uint64_t doubted_prices = 0; ///< rows that need the confirmation purchase-price
+    std::uint64_t doubted_prices = 0; ///< rows that need --confirm=purchase-price
     std::vector<shop::PutAside> put_aside, taken;
     std::optional<std::string> corrections; ///< of a corrected delivery: a line for each book
     ChangedBooks updated, kept;

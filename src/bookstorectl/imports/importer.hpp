@@ -38,7 +38,7 @@ public:
     /// Before the preview: leaves out each row with BookRow::if_known whose book the shop does not have.
     boost::asio::awaitable<void> leave_out_unknown(const RowSpool& rows);
 
-    /// `defaults`, which is JSON, and `counted`: see ImportBooks.
+    /// Previews all rows. ImportBooks describes `defaults` (here as JSON) and `counted`.
     boost::asio::awaitable<void> preview(const RowSpool& rows, std::string defaults, bool counted);
 
     /// True if rows of different batches have found the same book. The preview then has to be repeated with a

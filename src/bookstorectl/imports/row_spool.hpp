@@ -15,25 +15,25 @@ namespace bookstore::ctl {
 /// Returns the next row, and nothing after the last one.
 using RowSource = std::function<std::optional<shop::BookRow>()>;
 
-/// A large file's rows go to a temporary file without a name, in $TMPDIR or /var/tmp. Failures throw
-/// CatalogFileError.
+/// Stores rows in memory. When they outgrow it, moves them to an unnamed temporary file in $TMPDIR or
+/// /var/tmp. Failures throw CatalogFileError.
 class RowSpool {
 public:
-    /// `piece_bytes`: the most bytes that it keeps in memory.
+    /// `piece_bytes` is the size of the buffer in memory.
     explicit RowSpool(std::size_t piece_bytes = 4u << 20) : piece_bytes_(piece_bytes) {}
 
     void add(const shop::BookRow& row);
     std::uint64_t size() const { return size_; }
-    /// Rows without an id get one from now on, beginning here.
+    /// From now on, rows() gives consecutive ids to the rows that have none, starting at `first_id`.
     void number_from(std::uint64_t first_id) { first_id_ = first_id; }
-    /// From the first row. Valid until the next add().
+    /// Returns a reader that starts at the first row. It is valid until the next add().
     RowSource rows() const;
 
 private:
     void store_piece();
 
     std::size_t piece_bytes_;
-    std::string piece_; ///< the last rows, each behind its length
+    std::string piece_; ///< the rows that are not in file_ yet, each prefixed with its length
     std::optional<storage::File> file_;
     std::vector<std::size_t> stored_; ///< the sizes of the pieces in file_
     std::uint64_t size_ = 0, first_id_ = 0;

@@ -45,7 +45,8 @@ awaitable<int> undo_last_step(Context& context) {
     print_order(context, response, decimals);
     if (context.json()) co_return 0;
     const auto order = parse<roles::ShownOrder>(response);
-    // An undo that leaves the sale completed only names what a void would give back.
+    // Tell the clerk to pay out only if the undo has voided the sale. Otherwise `give_back` only says what a
+    // later void would pay out.
     for (const shop::Payment& way : order.is_cancelled() ? order.give_back : std::vector<shop::Payment>())
         context.out << "give back " << amount(way.amount.value_or(0), order_decimals(order, decimals)) << ", "
                     << printable(way.method) << "\n";

@@ -47,7 +47,7 @@ std::string order_filters(const Options& options) {
     return query;
 }
 
-/// A list of debts shows them in place of the totals.
+/// With --owed, --unpaid or --overdue, shows each order's debt instead of its total.
 std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decimals, const Context& context) {
     if (orders.empty()) return "no such orders\n";
     const bool owed = context.options.has("owed");

@@ -20,7 +20,7 @@ bool is_from_browser(const Request& request) {
 bool is_sent_by_another_site(const Request& request, const std::vector<std::string>& allowed) {
     const auto origin = request.header("Origin");
     const auto is_allowed = [&](const std::string& one) { return one == "*" || one == origin; };
-    // A page can send a token only to a server that allows its origin.
+    // A bearer token is safe: a browser sends one to another origin only if that server allows it (CORS).
     if (std::ranges::any_of(allowed, is_allowed) || bearer(request.headers)) return false;
     if (const auto site = request.header("Sec-Fetch-Site")) return *site != "same-origin" && *site != "none";
     if (!origin) return is_from_browser(request);

@@ -26,8 +26,8 @@ struct Race {
     asio::steady_timer pause; ///< cancelled when an attempt ends
 };
 
-/// The kernel may choose the port of a stopped server of this host as the local port. If that server is the
-/// target, TCP connects the socket to itself.
+/// Detects a TCP self-connection. If the target is a stopped server on this host, the kernel may choose that
+/// server's port as the local port, and the socket then connects to itself.
 bool is_own_peer(const tcp::socket& socket) {
     error_code ignored;
     return socket.local_endpoint(ignored) == socket.remote_endpoint(ignored);

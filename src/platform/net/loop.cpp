@@ -110,7 +110,7 @@ ResumeQueue* ResumeQueue::open_for(const asio::any_io_executor& executor) {
 
 void ResumeQueue::run_tasks() {
     while (next_ < tasks_.size()) {
-        auto task = std::move(tasks_[next_++]); // it may add tasks
+        auto task = std::move(tasks_[next_++]); // moved out, because running it may grow tasks_
         std::move(task)();
     }
 }

@@ -207,8 +207,8 @@ void Client::on_broken() {
     base::log::debug("peer connection broke",
                      {{"peer", context_->name_of(peer_)}, {"calls", pending_.size()}});
     pending_.fail_all(started);
-    // The next attempt shows whether the peer's process has ended. A peer that closes each stream gets
-    // pauses.
+    // Reconnect at once, to learn whether the peer's process has ended. Back off if the connection was
+    // short-lived or has not been used recently.
     const auto now = context_->scheduler.now();
     if (now - opened_at_ >= context_->limits.reconnect_min && now - last_used_ <= unused_time)
         connect();

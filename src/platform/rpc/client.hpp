@@ -53,8 +53,8 @@ private:
     base::TimePoint timer_due_;
 };
 
-/// Loop thread only. Connects when first used, and again at once when the stream breaks, until nothing has
-/// been sent for a while. Frames queue while a connection is being made; they fail at once between a failed
+/// Loop thread only. Connects when first used. Reconnects at once when the stream breaks, unless it was
+/// short-lived or idle. Frames queue while a connection is being made; they fail at once between a failed
 /// attempt and the next, and when an attempt has outlasted Limits::connect_time.
 class Client : public std::enable_shared_from_this<Client> {
 public:

@@ -114,13 +114,15 @@ struct Core {
     void campaign(bool transfer);
     void request_votes(VoteRequest request, Term term, DurabilityNeeded needed);
     void answer_pre_vote(NodeId to, Term term, const VoteRequest& request, bool up_to_date);
-    /// Has suspected its leader within T, and knows of no election yet.
+    /// Whether this node began to suspect its leader less than an election time-out ago, and knows of no
+    /// election yet.
     bool suspects() const;
-    /// Another node holds an election: this one gives it time.
+    /// Ends the suspicion because an election has begun, and postpones this node's next one to let it finish.
     void end_suspicion();
-    /// The place of `node` among the voters other than the suspected leader, from 0.
+    /// Returns the zero-based position of `node` among the voters, not counting the suspected leader.
     std::int64_t turn_of(NodeId node) const;
-    /// Of two voters that suspect their leader, exactly one is the better candidate, so they split no vote.
+    /// Whether this node is a better candidate than `other`. Two voters that suspect their leader never both
+    /// think so, which avoids a split vote.
     bool is_better_candidate(NodeId other, const VoteRequest& request) const;
     void count_votes();
     /// The voter with the longest log, of those that answer; null when none does.
@@ -205,7 +207,7 @@ struct Core {
     base::TimePoint election_deadline{};
     /// When this node last heard from a leader, or after a restart may have done so. TimePoint{}: never.
     base::TimePoint leader_contact{};
-    NodeId suspected = no_node; ///< the leader, from LeaderSuspected until the suspicion ends
+    NodeId suspected = no_node; ///< the suspected leader, from LeaderSuspected until end_suspicion()
     base::TimePoint suspected_at{};
     std::vector<NodeId> votes;              ///< granted to this (pre-)candidate by others
     std::unique_ptr<Leadership> leadership; ///< exactly as leader

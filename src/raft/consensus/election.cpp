@@ -14,7 +14,8 @@ constexpr int transfer_pause = 10;
 constexpr int disk_stuck_after = 4;
 /// In T. A leader that has resigned leaves the next election to the others for so long.
 constexpr int resignation_time = 4;
-/// After a suspicion, the voters start their elections T/100 apart.
+/// After a suspicion, the voters start their elections one after another, 1/100 of an election time-out
+/// apart.
 constexpr int turns_per_timeout = 100;
 
 } // namespace
@@ -43,7 +44,7 @@ void Core::start_pre_vote() {
     const auto extra = base::Duration(random.below(static_cast<std::uint64_t>(quarter.count()) + 1));
     election_deadline =
         now + quarter + extra + (options.tie_breaker ? options.election_timeout : base::Duration{});
-    // The other voters may come to the same suspicion a moment later.
+    // Retry soon: the other voters may refuse now, but begin to suspect the leader a moment later.
     if (suspects())
         election_deadline =
             now + std::clamp((now - suspected_at) / 2, options.election_timeout / turns_per_timeout, quarter);

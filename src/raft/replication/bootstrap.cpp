@@ -469,8 +469,9 @@ bool Bootstrap::is_plausible(const PeerInfo& info, std::optional<unsigned> expec
         options.has_roster || info.member_count == 0 || info.member_count == options.members.size();
     if (info.group != options.group || !same_count || !node_.peers.slot_of(info.node) ||
         slot == options.slot || slot_in(info.node) != info.slot || expected_slot.value_or(slot) != slot) {
-        // The roster moves the tie-breaker to another slot. A process with an empty disk uses the slot of
-        // its file until it hears of the roster, so the files may well be equal.
+        // Do not warn about a possible tie-breaker: the roster moves it to another slot, but a process with
+        // an empty disk uses the slot from its configuration file until it receives the roster. So the slots
+        // can differ although the files agree.
         const Member* asked = expected_slot ? &options.members[*expected_slot] : nullptr;
         const bool may_be_tie_breaker =
             asked != nullptr ? asked->tie_breaker || asked->vacant() : !node_.peers.slot_of(info.node);

@@ -83,7 +83,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     bool leading() const;      ///< and its contents are confirmed: it serves as the leader
     std::optional<unsigned> leader_slot() const;
     bool voter() const;
-    bool has_committed_vote() const; ///< and no election can take it away
+    bool has_committed_vote() const; ///< it is a voter in the committed configuration, too
     /// Why it does not take part in its group.
     std::optional<base::Errc> absence() const;
     /// Why it refuses calls: it is absent, or its contents must not be read.
@@ -184,10 +184,11 @@ private:
     consensus::Restored restored_;               ///< until the core starts
     std::optional<consensus::Term> leader_term_; ///< the term that the core leads, as the parts know it
     Phase logged_phase_ = Phase::forming;
-    base::TimePoint resync_began_ = env.scheduler.now(); ///< when it has started, or has last stopped serving
-    std::uint64_t resync_from_ = 0;                      ///< its version then
-    bool served_before_ = false;                         ///< since the process started
-    std::uint64_t feature_level_ = 1;                    ///< of the group
+    /// When this replica started or last stopped serving, and its applied version at that time.
+    base::TimePoint resync_began_ = env.scheduler.now();
+    std::uint64_t resync_from_ = 0;
+    bool served_before_ = false;      ///< since the process started
+    std::uint64_t feature_level_ = 1; ///< of the group
     base::TimePoint floor_warning_at_{};
     std::string roster_bytes_, committed_roster_bytes_;
     struct Sent {

@@ -256,8 +256,8 @@ void RaftDriver::connection_changed(const net::Endpoint& endpoint, bool connecte
     net::spawn(node_.env.executor, "lost leader", std::move(task));
 }
 
-/// Asks the leader over a new stream. The call fails at once if its process has ended, and a new run of that
-/// process refuses it. Silence says nothing; the election time-out deals with that.
+/// Probes the leader over a new stream. The call fails at once if the leader's process has ended or
+/// restarted. A time-out proves nothing, so that case is left to the election time-out.
 boost::asio::awaitable<void> RaftDriver::check_leader(consensus::NodeId leader, consensus::Term term) {
     const auto deadline = node_.env.scheduler.now() + node_.options.election_timeout;
     const auto answer = co_await node_.peers.call(node_.peers.slot_of(leader), GroupMethod::read_index,

@@ -22,7 +22,7 @@ namespace bookstore::storage {
 namespace {
 
 constexpr const char* lock_name = "lock";
-constexpr std::string_view mark_of_use = "in use\n"; ///< in that file, below the pid
+constexpr std::string_view mark_of_use = "in use\n"; ///< the lock file's line after the pid
 constexpr std::chrono::seconds lock_wait_max{3};
 constexpr std::uint64_t sync_step_bytes = 512u << 10;
 constexpr off_t removal_step_bytes_min = 4u << 20;
@@ -67,7 +67,8 @@ bool has_mark_of_use(int lock) {
            std::string_view(text.data()).ends_with(mark_of_use);
 }
 
-/// It serves only messages, so a full disk is no error. Overwriting before truncating needs no new space.
+/// The lock file's text is used only in messages, so write errors such as a full disk are ignored. Overwrites
+/// before truncating, which needs no new disk space.
 void write_own_pid(int lock, std::string_view mark) {
     const std::string text = std::to_string(::getpid()) + "\n" + std::string(mark);
     const auto written = ::pwrite(lock, text.data(), text.size(), 0);

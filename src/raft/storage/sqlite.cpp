@@ -44,7 +44,8 @@ Database::Database(std::string path, Access access) : path_(std::move(path)) {
     const int use =
         access == Access::write ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY;
     const bool immutable = access == Access::immutable;
-    // ATTACH needs URIs enabled. An absolute path is never read as one.
+    // attach_immutable() needs URIs enabled. That is safe with an absolute path, which SQLite never parses as
+    // a URI.
     const bool is_uri = immutable || path_.starts_with('/');
     const std::string name = immutable ? immutable_uri(path_) : path_;
     const int code = sqlite3_open_v2(

@@ -44,7 +44,8 @@ public:
     Database(const Database&) = delete;
     Database& operator=(const Database&) = delete;
 
-    /// Adds a file as Access::immutable would open it. This database must have an absolute path.
+    /// Attaches the file `path` as `schema`, with Access::immutable. This database must have been opened by
+    /// an absolute path.
     void attach_immutable(const std::string& path, std::string_view schema);
 
     /// Runs SQL and ignores its rows. `operation` names it in an Error, e.g. "apply changes".

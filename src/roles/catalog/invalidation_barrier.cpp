@@ -111,7 +111,8 @@ Call<void> InvalidationBarrier::admit(cluster::FrontendSession who, ConfirmLeade
     if (leases_.is_admitted(who)) co_return base::result<void>();
     if (!may_hold_lease(who.frontend)) co_return Errc::invalid_argument;
 
-    // Both take a round trip, and may outlast the request: the frontend's next one then finds it admitted.
+    // Calling the frontend and confirming the leadership each take a round trip, so they get their own
+    // deadline. If the lease request times out meanwhile, the frontend's next request finds it admitted.
     const std::uint64_t term = leases_.term();
     const base::TimePoint deadline = context_.scheduler.now() + admission_time;
     net::Promise<base::result<InvalidationAnswer>> reached;
@@ -177,7 +178,7 @@ void InvalidationBarrier::probe(cluster::FrontendSession frontend) {
         net::spawn(context_.executor, "probation", [this, frontend] { return send_probe(frontend); });
 }
 
-/// The call is an invalidation of nothing, so it takes the same way as a real one.
+/// Sends an empty invalidation, which tests the same path that real invalidations take.
 Call<InvalidationAnswer> InvalidationBarrier::call_session(cluster::FrontendSession who,
                                                            base::TimePoint deadline) {
     const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, who.frontend);

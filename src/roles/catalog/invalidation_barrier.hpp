@@ -44,10 +44,11 @@ public:
 
     /// Succeeds when a majority has confirmed, after the call, that this replica leads.
     using ConfirmLeader = std::function<Call<std::uint64_t>(base::TimePoint deadline)>;
-    /// Comes before grant(). It takes a round trip once for each session and term: see LeaseTable::admit().
-    /// unauthorized: another session answers at that frontend's address; unreachable: none does.
+    /// Call this before grant(). It takes one round trip per session and term; see LeaseTable::admit(). Fails
+    /// with unauthorized if another session answers at the frontend's address, and with unreachable if none
+    /// does.
     Call<void> admit(cluster::FrontendSession who, ConfirmLeader confirm);
-    /// The report of a witness.
+    /// Handles a witness's report that a frontend's process has ended; see roles/group/witness.hpp.
     void frontend_died(const FrontendRun& run);
 
     /// Registers a frontend or renews its lease. `fence` is the leader's announced index, `authority` the
@@ -69,7 +70,7 @@ private:
     /// The frontends whose standing is before `end`: in the latest roster, or in the committed one.
     std::set<unsigned> frontends_before(replication::Seat::Standing end, bool committed = false) const;
     bool may_hold_lease(unsigned frontend) const;
-    /// not_ready: another session answers at the address of `who`.
+    /// Checks that `who` answers at its frontend's address. Fails with not_ready if another session does.
     Call<InvalidationAnswer> call_session(cluster::FrontendSession who, base::TimePoint deadline);
     std::vector<Tag> affected_tags(const std::vector<std::string_view>& commands, std::uint64_t index);
     Messages messages(const std::vector<Tag>& tags, std::uint64_t index) const;

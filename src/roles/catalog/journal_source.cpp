@@ -53,8 +53,8 @@ bool JournalSource::admits(std::string_view command) {
     if (std::exchange(waiting_term_, replica_.term()) != replica_.term())
         changes_wait_until_ = scheduler_.now() + 4 * context_.config.timings.election;
     if (scheduler_.now() < changes_wait_until_) {
-        // The order group's leader fetches nothing, and so names no cursor, until its confirmation is
-        // answered.
+        // Admit ConfirmJournal to avoid a deadlock: the order group's leader waits for its answer before it
+        // sends the next fetch, and only a fetch brings the cursor that ends this wait.
         const auto decoded = shop::decode_catalog_command(command);
         const auto* confirmation = decoded ? std::get_if<shop::ConfirmJournal>(&*decoded) : nullptr;
         return confirmation != nullptr && !is_behind(confirmation->cursor);

@@ -25,7 +25,8 @@ public:
     /// A catalog that has lost entries skips more terms than the lost ones can have had.
     static constexpr std::uint64_t terms_skipped = 1'000'000;
 
-    /// `on_compared` runs when a new leader admits the commands that it has refused so far.
+    /// `on_compared` runs when a new leader has checked the order group's cursor, and so begins to admit the
+    /// commands that it has refused until then.
     JournalSource(const NodeContext& context, CatalogReplica& replica, std::function<void()> on_compared);
 
     /// Whether the leader may decide `command` now. Until the order group has named a cursor that the catalog

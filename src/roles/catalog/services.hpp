@@ -1,7 +1,8 @@
 #pragma once
 
 /// \file
-/// The features whose reads a catalog replica answers. Each is in the folder of its name.
+/// Registers each feature's read methods on a catalog replica. Each function is defined in its feature's
+/// folder.
 
 #include "roles/group/group_member.hpp"
 

@@ -34,7 +34,8 @@ namespace bookstore::roles {
 namespace frontend {
 extern const std::string_view openapi_json; ///< docs/openapi.json; see CMakeLists.txt
 
-/// Each adds the routes of the file with its name, which is in the folder of its feature.
+/// Each function adds one group of routes. It is defined in the file of the same name, in its feature's
+/// folder.
 using AddRoutes = void(Routes& routes, const RouteContext& context);
 AddRoutes book_routes, import_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
     order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,

@@ -132,7 +132,8 @@ void LeaseRenewer::renew_now() {
     if (pending_ < pending_max) request_lease(true);
 }
 
-/// Not while a deposed leader may still grant: its fence would lack the writes of its successor.
+/// Returns false while a deposed leader may still grant leases. The fence of such a lease would not cover the
+/// new leader's writes.
 bool LeaseRenewer::may_forget_terms() {
     const base::TimePoint now = scheduler_.now();
     if (std::exchange(announced_term_, cache_.announced_term()) != cache_.announced_term())

@@ -154,7 +154,7 @@ private:
     std::unique_ptr<base::Timer> timer_;
     std::list<net::Promise<bool>> waiters_;
     std::uint64_t announced_term_ = 0;
-    base::TimePoint announced_term_seen_{}; ///< not before that leader was elected
+    base::TimePoint announced_term_seen_{}; ///< when announced_term_ was first seen here
     unsigned pending_ = 0;
     bool was_live_ = false; ///< at the last check
     bool running_ = false;

@@ -100,7 +100,8 @@ private:
         const auto found = co_await self->handler_.link_.ask(method::find_order, order, self->last_deadline);
         self->complete(answer_repeated(self->purchase, first, found));
     }
-    /// Order servers do not know the shop's time zone, so this attempt goes straight to the catalog.
+    /// Sends the purchase with today's date, for the embargo check. It goes straight to the catalog, because
+    /// order servers do not know the shop's time zone.
     static awaitable<void> sell_with_day(std::shared_ptr<PurchaseAttempt> self) {
         PurchaseHandler& handler = self->handler_;
         const auto view = co_await handler.settings_.read(self->last_deadline);

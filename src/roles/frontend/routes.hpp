@@ -60,7 +60,7 @@ Checking<Answer> ask_ledger(const RouteContext& context, Method<Request, std::op
 http::Access purchase_access(const cluster::Config& config);
 /// Whether the request has an administrator's credential, on a listener where that counts.
 bool is_staff(const cluster::Config& config, const http::Request& request);
-/// Only the staff can let a plain purchase pass an embargo.
+/// Whether the request confirms a sale despite an embargo. Only the staff may do so.
 inline bool confirms_embargo(const cluster::Config& config, const http::Request& request,
                              Confirmation answers) {
     return has_question(answers.confirmed, shop::Question::embargo) && is_staff(config, request);

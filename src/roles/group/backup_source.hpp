@@ -57,8 +57,8 @@ public:
     /// name. overloaded while another is in use: it was asked for within in_use_for; not_ready without a
     /// leader.
     boost::asio::awaitable<base::result<std::string>> begin(base::TimePoint deadline);
-    /// not_found: given up, or another's; corrupt: the state is damaged; storage_failed: no room, or the
-    /// like.
+    /// Errors: not_found if the snapshot was dropped or `name` is not the current one; corrupt if the state
+    /// is damaged; storage_failed if the disk is full or fails.
     base::result<Made> look(const std::string& name);
     /// At most piece_bytes from `offset` on; nothing behind the end. not_ready until it is complete.
     boost::asio::awaitable<base::result<std::string>> read(std::string name, std::uint64_t offset);

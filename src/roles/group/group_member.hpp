@@ -30,9 +30,9 @@ replication::Environment environment_of(const NodeContext& context, const GroupD
 /// A replica's part of its node's readiness.
 Readiness readiness_of(const replication::Status& status);
 
-/// GET, POST /v1/members and DELETE /v1/members/{node}, which are forwarded to the leader; POST
-/// /v1/leadership; POST /v1/notice: the group exists on other hosts. `replica` outlives the routes. Thread:
-/// the loop.
+/// Adds GET and POST /v1/members and DELETE /v1/members/{node}, which are forwarded to the leader. Also adds
+/// POST /v1/leadership, which transfers the leadership, and POST /v1/notice, which tells the replica that its
+/// group exists on other hosts. `replica` outlives the routes. Thread: the loop.
 void member_routes(Routes& routes, replication::RaftNode& replica, cluster::Role group);
 
 using MakeGroupNode = std::unique_ptr<GroupNode> (*)(const NodeContext&, const OpenDisk&);

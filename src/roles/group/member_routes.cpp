@@ -106,7 +106,8 @@ Handling add_member(replication::RaftNode& replica, http::Request& request, Chec
     co_return answer_to(outcome, node);
 }
 
-/// Only the leader answers: 202 when it has begun to hand over, and 204 when it is the replica in that slot.
+/// Transfers the leadership to the replica in `wanted.slot`. Only the leader accepts the request. It answers
+/// 202 when the transfer has begun, and 204 if it is that replica itself.
 Reply hand_over(replication::RaftNode& replica, http::Request&, json::NewMember wanted) {
     if (!replica.leading()) return http::not_done(http::problem_from(base::Errc::not_leader));
     const auto slot = static_cast<unsigned>(std::clamp<std::int64_t>(wanted.slot, -1, 255));

@@ -7,10 +7,11 @@
 namespace bookstore::roles {
 namespace {
 
-/// The request may be lost, and a stream that was idle for long does not notice that its peer has restarted.
+/// A frontend repeats its request at this interval: the request may be lost, and an idle stream does not
+/// notice that the witness has restarted.
 constexpr base::Duration witness_request_interval = base::seconds(10);
 
-/// Any member may lead by now, also the tie-breaker in a frontend.
+/// Notifies all members of the catalog group, including a tie-breaker, because any of them may be the leader.
 void report_death(const NodeContext& context, const FrontendRun& run) {
     base::log::info("witnessed the end of a frontend's process",
                     {{"frontend", process_name(cluster::Role::frontend, run.frontend)}});

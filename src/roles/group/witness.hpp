@@ -1,8 +1,9 @@
 #pragma once
 /// \file
-/// A dead frontend's lease ends at once (docs/design/cache.md). A closed connection proves no death, because
-/// a firewall gives the same. So a *witness*, another process on the frontend's host, asks the kernel, and
-/// tells the catalog. Without a witness the lease runs out.
+/// Ends a dead frontend's lease at once (docs/design/cache.md). A closed connection does not prove that the
+/// frontend has died, because a firewall can close it, too. So a *witness*, another process on the frontend's
+/// host, learns of the death from the kernel and tells the catalog. Without a witness, the lease has to
+/// expire.
 #include <memory>
 
 #include <bookstore/protocol/methods.hpp>
@@ -10,13 +11,14 @@
 
 namespace bookstore::roles {
 
-/// Makes this process a witness for the frontends of its host. The handlers of the transport keep it.
+/// Makes this process a witness for the frontends on its host. The transport's handlers own the witness's
+/// state.
 void serve_as_witness(const NodeContext& context);
 
-/// A frontend's side: tells the other processes which run to watch. Thread: the loop.
+/// Runs in a frontend, and asks the other processes to watch this run of it. Thread: the loop.
 class WitnessRequest {
 public:
-    /// `context` outlives this, and this the loop's last turn.
+    /// `context` must outlive this object, and this object must live until the loop has stopped.
     WitnessRequest(const NodeContext& context, FrontendRun run) : context_(context), run_(run) {}
 
     void start();

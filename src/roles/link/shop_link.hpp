@@ -44,7 +44,7 @@ public:
 
     /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
     std::optional<std::uint64_t> missing_level(std::string_view command) const;
-    /// Today in `time_zone`, for a command.
+    /// Returns today's date in `time_zone`, in the form that commands use.
     shop::ShopDay today(const std::string& time_zone) const;
     struct Decision {
         shop::Outcome outcome;

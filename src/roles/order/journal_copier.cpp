@@ -104,7 +104,8 @@ awaitable<bool> JournalCopier::step() {
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
     const std::uint64_t level = std::min(catalog->level, replica_.feature_level());
     co_await set_rules(level, catalog->waiting);
-    // The rules of an older backup would open the shop without holding its gift cards.
+    // After a restore, wait until the rules are upgraded. The older rules of a backup would reopen the shop
+    // without putting its gift cards on hold.
     if (catalog->waiting && rules_level_ < level) co_return false;
 
     const bool linked = catalog->journal.started && catalog->page.after == cursor_;

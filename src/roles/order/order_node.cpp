@@ -151,7 +151,7 @@ void OrderNode::start() {
         serve(context_.transport, method::read_journal,
               std::bind_front(&order::JournalReader::read, &journal_));
     }
-    if (serving_) // the tie-breaker's frontend takes this message
+    if (serving_) // a tie-breaker leaves this message to the frontend that hosts it
         context_.transport.on_message(method::new_leader, [this](const std::string& message) {
             if (const auto leader = decode<NewLeader>(message))
                 catalog_.set_leader(

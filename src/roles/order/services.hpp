@@ -50,7 +50,7 @@ read_customer(OrderReplica& replica, std::uint64_t id, base::TimePoint deadline)
 /// The same, but also nothing when an erasure has left the recipient of an invoice.
 Call<std::optional<shop::Customer>> read_whole_customer(OrderReplica& replica, std::uint64_t id,
                                                         base::TimePoint deadline);
-/// As read_whole_customer(), by id. `ids` rise.
+/// Like read_whole_customer(), for several customers. `ids` must be in ascending order.
 Call<std::map<std::uint64_t, shop::Customer>>
 read_whole_customers(OrderReplica& replica, std::vector<std::int64_t> ids, base::TimePoint deadline);
 /// At most `limit` orders above `after` whose customer has this e-mail address, by number. Ignores case.

@@ -19,7 +19,7 @@ bool has_replica_of(const Facts& facts, std::string_view group) {
     });
 }
 
-/// A shop to try things in: started by hand or by scripts/run-local, on loopback, and without secrets.
+/// Whether this is a trial shop: started by hand or by scripts/run-local, on loopback, and without secrets.
 bool is_sample_shop(const Facts& facts) {
     return highest(facts, "bookstored_start_info") > 0 &&
            highest(facts, "bookstored_has_administrators") == 0 &&

@@ -156,8 +156,8 @@ void check_workarounds(const Facts& facts, bool has_bad_link, Check& check) {
                       "catalog servers can reach its port");
 }
 
-/// A late request of a frontend's former run looks like a twin's, so a frontend that has just started is left
-/// out.
+/// Reports a twin: a second process that claims this frontend's id. Ignores claims from the first second
+/// after the frontend's start, which may be delayed requests of its previous run.
 void check_twin(const Facts& facts, const Process& frontend, Check& check) {
     constexpr double memory_seconds = 5;
     const double started = total(frontend, "process_start_time_seconds") - frontend.ahead;
@@ -250,7 +250,7 @@ std::string slots_without_voter(const Facts& facts, std::string_view group) {
     return "some processes";
 }
 
-/// `last`: see last_with_data().
+/// `last` is the result of last_with_data().
 std::string remedy_without_leader(std::string_view group, const Process* last) {
     if (last == nullptr) return "start or repair more of its processes: it needs a majority";
     return std::format("a majority has no vote. If their data is lost, stop the {1} servers and {0}, which "

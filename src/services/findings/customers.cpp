@@ -33,8 +33,9 @@ Effect effect_at(const Process& frontend, double now) {
     return member_or_default<bool>(lease, "live") ? Effect::no_orders : Effect::closed;
 }
 
-/// From the latest refusals that the frontends have counted, and those that the shop announces. The findings
-/// about refusals last longer, so that the operator learns what has happened.
+/// Returns the current effect on customers, from the frontends' latest counts of refusals and from flags such
+/// as `closed` and `paused`. The findings about refusals outlast the effect, so that the operator still sees
+/// them.
 Effect effect_of_refusals(const Facts& facts) {
     bool refuses = facts.now - highest(facts, "bookstored_limit_reached_timestamp_seconds") < latest_seconds;
     double served = 0, refused = 0;

@@ -1,4 +1,5 @@
-// The entrance, as each frontend sees it at its own host: see src/bookstored/entrance_watch.cpp.
+// Checks the entrance (the proxy and the shared address), as each frontend sees it on its own host. See
+// src/bookstored/entrance_watch.cpp.
 #include <algorithm>
 #include <set>
 

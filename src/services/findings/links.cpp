@@ -1,4 +1,4 @@
-// The links between hosts, from the measures that each process keeps (src/platform/rpc/link_measure.hpp).
+// Checks the links between hosts, using each process's measurements (src/platform/rpc/link_measure.hpp).
 #include <algorithm>
 #include <cmath>
 

@@ -25,8 +25,8 @@ struct BadLinks {
 };
 BadLinks find_bad_links(const Facts& facts);
 
-/// If too many voters of `group` have lost their data for an election: the process with the newest data.
-/// Otherwise null.
+/// Returns the process with the newest data if so many voters of `group` have lost their data that no
+/// election can succeed. Otherwise returns null.
 const Process* last_with_data(const Facts& facts, std::string_view group);
 
 /// By the frontends' requests to their own proxies.

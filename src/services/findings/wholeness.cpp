@@ -1,4 +1,5 @@
-// Whether the shop is whole, and which processes it can spare. Every command, script and page asks here.
+// Decides whether the shop is whole (every process serves and votes), and which processes it can spare. All
+// commands, scripts and pages rely on this one definition.
 #include <algorithm>
 #include <format>
 
@@ -11,14 +12,15 @@ bool is_serving(const Process& process) {
     return process.failure.empty() && process.unready.empty();
 }
 
-/// A replica, or a frontend with the tie-breaker.
+/// Whether `process` is a replica of `group`, or a frontend that hosts the group's tie-breaker.
 bool takes_part(const Process& process, std::string_view group) {
     const auto is_of_group = [&](const Sample& sample) { return label(sample, "group") == group; };
     return process.name.starts_with(group) ||
            std::ranges::any_of(samples_of(process, "bookstored_raft_term"), is_of_group);
 }
 
-/// It has a vote, and keeps up with its leader. A replica says that by being ready.
+/// Whether `process` has a vote in `group` and keeps up with the leader. For a replica, being ready implies
+/// both.
 bool is_voting(const Process& process, std::string_view group) {
     if (process.name.starts_with(group)) return is_serving(process);
     return takes_part(process, group) && total(process, "bookstored_raft_without_vote", group) == 0 &&
@@ -26,13 +28,15 @@ bool is_voting(const Process& process, std::string_view group) {
            total(process, "bookstored_raft_failed", group) == 0;
 }
 
-/// An even number of replicas gets a tie-breaker.
+/// Returns the number of voters that `group` should have: its replicas, plus a tie-breaker if their number is
+/// even.
 std::size_t votes_wanted(const Facts& facts, std::string_view group) {
     const auto is_replica = [&](const Process& process) { return process.name.starts_with(group); };
     return static_cast<std::size_t>(std::ranges::count_if(facts.processes, is_replica)) / 2 * 2 + 1;
 }
 
-/// Differs from votes_wanted() while the members change.
+/// Returns the number of voters that `group` reports. It differs from votes_wanted() during a membership
+/// change.
 std::size_t voters_of(const Facts& facts, std::string_view group) {
     const auto reported = static_cast<std::size_t>(highest(facts, "bookstored_raft_voters", group));
     return reported > 0 ? reported : votes_wanted(facts, group);

@@ -97,7 +97,7 @@ bool may_concern_customer(const shop::Entry& entry) {
     if (entry.type == order_paid && entry.gift_cards && entry.gift_cards->unattended)
         return false; // the order confirmation shows this payment
     if (entry.type == order_paid || entry.type == order_unpaid)
-        return entry.booking.has_value(); // others concern the whole total
+        return entry.booking.has_value(); // an entry without a booking covers the whole total
     if (entry.type == order_refunded) return entry.refund > 0;
     if (entry.type == order_returned)
         return entry.refund > 0 || (entry.booking && std::reduce(entry.booking->charges.begin(),

@@ -143,8 +143,8 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     return values;
 }
 
-/// A discount may split a book into lines that differ by a cent. Slips and mails show no price of a copy, so
-/// they have one row for each book.
+/// Merges the order's lines into one row per book. A discount may split a book into lines whose prices differ
+/// by a cent, but slips and mails show no unit price, so they need no separate rows.
 void merge_lines(Values& values, const shop::OrderView& order, std::string_view today) {
     boost::json::array& rows = values["lines"].emplace_array();
     for (const shop::OrderLine& book : shop::lines_by_item(order.lines)) {
@@ -196,7 +196,8 @@ void add_net_prices(Values& values, const shop::OrderView& order, const shop::In
     values["shipping"] = shipping;
 }
 
-/// An order in a statement: its invoice, if it has one, and all that leads from there to `open`.
+/// Returns an order's row in a statement: its invoice, if any, and the corrections, payments and refunds that
+/// explain the `open` amount.
 Values statement_row(const roles::ShownOrder& order, std::int64_t open) {
     const std::vector<std::int64_t> charges = shop::charges_of(order);
     Values row{{"order", number(order.number)},
@@ -321,7 +322,8 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
     if (order.exempt) values["tax"].emplace_array();
     values["has_tax"] = !order.exempt && !invoice.tax.empty();
     values["exempt"] = order.exempt;
-    values["plus_tax"] = invoice.adds_tax; // an issued invoice keeps its words
+    // Use the invoice's own flag, so that the wording of an issued invoice never changes.
+    values["plus_tax"] = invoice.adds_tax;
     values["code"] = order.code.text();
     values["shows_list_prices"] = order.discount || !order.code.empty();
     for (std::size_t i = 0; i < invoice.lines.size(); ++i)
@@ -439,7 +441,8 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
                                                   const std::optional<shop::Billing>& billing) {
     if (entry.type == shop::entry_type::order_paid && (!order.is_unpaid() || order.is_cancelled()))
         return std::nullopt;
-    // The customer was told only of a payment that left a debt.
+    // Mail about an undone payment only if that payment was partial. The customer got no mail about a full
+    // one.
     const bool takes_payment_back = entry.type == shop::entry_type::order_unpaid;
     if (takes_payment_back && (order.is_cancelled() || order.balance <= entry.total)) return std::nullopt;
     // The page of such a shop calls it a cancellation, whose mail follows.
@@ -465,7 +468,7 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
     values["has_further_refunds"] = order.refunded > entry.refund;
     if (entry.type == shop::entry_type::refund_undone ||
-        takes_payment_back) { // it reads like the undoing of a step
+        takes_payment_back) { // both use the text of order.undone
         values["on"].emplace_object()["order_undone"] = true;
         values["undoes"].emplace_object()[takes_payment_back ? "payment" : "refund"] = true;
         values["entry"].as_object().erase("refund");

@@ -113,8 +113,9 @@ public:
         if (bar == std::string_view::npos) return raw;
         const std::string format(name.substr(bar + 1));
         if (format == "date" && raw.size() == 10)
-            return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC");             // a day
-        if (format == "date" && raw.size() < 10) return raw.size() == 7 ? month(raw) : raw; // or a year
+            return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC"); // a day
+        // A shorter date is a month, such as "2026-03", or a year.
+        if (format == "date" && raw.size() < 10) return raw.size() == 7 ? month(raw) : raw;
         if (format == "date") return date(raw, icu::DateFormat::kNone, time_zone);
         if (format == "time") return date(raw, icu::DateFormat::kShort, time_zone);
         if (format == "percent" && raw == shop::exempt_rate) return text("papers.exempt_rate", scopes);

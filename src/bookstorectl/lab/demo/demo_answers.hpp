@@ -43,15 +43,16 @@ public:
     bool has_purchase(const std::string& name) const { return purchases_.contains(name); }
     /// The shop has answered an attempt with this order, even if the answer was then lost.
     void sold(const std::string& name, std::uint64_t order);
-    /// The customer has the answer to `name`: this order, which has this key.
+    /// Records that the customer has received the answer to the purchase `name`, with its order and key.
     void confirmed(const std::string& name, std::uint64_t order, const std::string& key);
-    /// The customer waits no longer for an answer to `name`. If it has or gets an order, it counts as bought.
+    /// Records that the customer has stopped waiting for the purchase `name`. The purchase counts as bought
+    /// as soon as it has an order.
     void stop_waiting(const std::string& name);
     /// An order server shows this order with this key.
     void shown(std::uint64_t order, const std::string& key);
     bool has_order(std::uint64_t order) const { return orders_.contains(order); }
 
-    /// Purchases that have an order, and whose customer has the answer or waits no longer.
+    /// Counts the purchases that have an order and whose customer has the answer or has stopped waiting.
     std::uint64_t bought() const { return bought_; }
     std::uint64_t stale() const { return stale_; }
     /// Orders beyond the first of each purchase.

@@ -370,7 +370,8 @@ awaitable<void> Cluster::wait_until_open() {
         processes.push_back(
             {std::string(to_string(views_[process].role)), views_[process].id, address(process)});
     while (!context_.interruption.happened()) {
-        // People may inject faults before the shop is open, so it need not be whole.
+        // Wait only until the shop can sell. It may never be whole, because the user can already inject
+        // faults.
         const findings::Facts facts = co_await ask_processes(context_, processes, base::seconds(1));
         if (findings::find_missing_without(facts, {}).empty()) break;
         const bool none_runs = std::ranges::none_of(views_, &ProcessView::running);
@@ -378,7 +379,8 @@ awaitable<void> Cluster::wait_until_open() {
             throw CommandFailed("the shop does not open; --logs shows why");
         co_await context_.pause(base::milliseconds(50));
     }
-    for (std::size_t process = 0; process < views_.size(); ++process) // the customers choose by it
+    // The customers choose their servers by this status.
+    for (std::size_t process = 0; process < views_.size(); ++process)
         co_await read_status(process);
 }
 

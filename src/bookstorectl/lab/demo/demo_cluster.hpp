@@ -101,8 +101,7 @@ public:
 
     /// Starts every process. `tasks` then watch them until stop(), also those that are added.
     void start(TaskGroup& tasks);
-    /// Until the shop sells, or somebody interrupts it. Throws CommandFailed when that
-    /// takes too long.
+    /// Waits until the shop can sell or the user interrupts. Throws CommandFailed if that takes too long.
     boost::asio::awaitable<void> wait_until_open();
     /// Gives the shop of the classics its logo, texts, pages and covers from etc/classics, through the routes
     /// that its owner would use. Throws CommandFailed.
@@ -129,7 +128,7 @@ public:
     /// Runs `bookstorectl recover` on the disk of this replica, whose group is dead otherwise. Then starts
     /// the group, with empty disks for the others. A failure is an event.
     void recover(std::size_t process);
-    /// By the latest status of a ready frontend.
+    /// Whether the shop is whole, according to the latest status of a ready frontend.
     bool is_whole() const { return is_whole_; }
     bool is_recovering() const { return recovering_; }
     /// Whether to ask each catalog server for its stock of `followed_book` after each change.

@@ -83,13 +83,14 @@ Contents book_contents(const boost::json::value& body) {
     return contents.contains("book") ? contents : Contents();
 }
 
-/// Null for another command than a purchase.
+/// Returns null if `command` is not a purchase.
 const shop::Sell* purchase_in(const shop::CatalogCommand& command) {
     const auto* at_total = std::get_if<shop::SellAtTotal>(&command);
     return at_total != nullptr ? &at_total->sell : std::get_if<shop::Sell>(&command);
 }
 
-/// The term of a log's entry, the word for its most important command, and a hash of each purchase's key.
+/// Summarizes a log entry: its term, a label for its most important command, and a hash of each purchase's
+/// key.
 boost::json::array entry_contents(std::string_view group, const consensus::Entry& entry) {
     if (entry.kind == consensus::EntryKind::noop) return {number(entry.term), "leader"};
     if (entry.kind == consensus::EntryKind::configuration) return {number(entry.term), "config"};

@@ -176,7 +176,8 @@ awaitable<bool> Customers::check() {
     co_return true;
 }
 
-/// A lost purchase was never made, and a second order is a purchase of its own.
+/// Resets the damage counts. From now on, lost purchases count as never made, and each duplicate order counts
+/// as a separate purchase.
 void Customers::accept_damage() {
     const std::uint64_t lost = std::min(counts_.lost, counts_.bought);
     started_ = started_ + answers_.doubled() - lost;

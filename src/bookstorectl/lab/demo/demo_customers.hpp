@@ -53,9 +53,11 @@ public:
                                                                  base::Duration time);
     /// A purchase is sent, perhaps again. `name` is its key, unless it is sent without one.
     void count_purchase(const std::string& name, shop::ItemId item);
-    /// `name` is the single purchase that people follow; empty: none. Nobody waits for the one before it.
+    /// Sets the one purchase that the user is watching; an empty `name` means none. The customer of the
+    /// previously watched purchase stops waiting for its answer.
     void follow(const std::string& name);
-    /// A purchase has an answer. Call once for each name. Throws CommandFailed for an unexpected one.
+    /// Records the answer to a purchase. Call once for each name. Throws CommandFailed if the answer is
+    /// unexpected.
     void confirmed(const http::Response& response, const std::string& name);
     /// The same for each further answer, and for one that was lost.
     void count_order(const std::string& name, std::uint64_t order) { answers_.sold(name, order); }

@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// The beliefs of a process of `demo`, read from its log: the state of its replicas
-/// (src/raft/replication/trace.hpp) and the books in its cache. The process writes each change by itself, so
-/// the last state of a paused or dead process is known, too.
+/// (src/raft/replication/trace.hpp) and the books in its cache. The process logs each change as it happens,
+/// so the last state of a paused or dead process is known, too.
 #include <cstdint>
 #include <functional>
 #include <optional>

@@ -129,7 +129,7 @@ awaitable<std::string> run_shell(std::string command, base::Scheduler& scheduler
     }
     boost::asio::posix::stream_descriptor ended(co_await boost::asio::this_coro::executor, handle);
     bool too_long = false;
-    // The process id stays valid, because this timer goes in the same turn in which waitpid() succeeds.
+    // The timer cannot kill a reused pid: it is destroyed in the same loop turn in which waitpid() succeeds.
     const auto limit = scheduler.after(time_max, [pid, &too_long] {
         too_long = true;
         kill(-pid, SIGKILL);

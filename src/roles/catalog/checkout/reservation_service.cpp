@@ -19,7 +19,8 @@ constexpr std::size_t expiries_at_once_max = 500;
 /// Of expiries that are proposed together. With one more, they still fit an entry of the log.
 constexpr std::size_t expiries_bytes_max = 512u << 10;
 
-/// Whether the catalog's deadline has passed, but not the one that the customer was told.
+/// Whether the stored payment deadline has passed, but the one shown to the customer has not. They can differ
+/// by up to an hour after a change of daylight saving time.
 bool has_an_hour_more(const shop::OrderView& order, const std::string& time_zone, base::WallTime now) {
     return order.pay_by && order.pay_by <= now && now < shop::deadline_in(order, time_zone);
 }

@@ -1,4 +1,4 @@
-// The leader's answers about gift cards.
+// Answers queries about gift cards at the catalog's leader.
 
 #include <bookstore/protocol/gift_cards.hpp>
 

@@ -51,7 +51,8 @@ bool has_author(const StoredBook& book, const std::string& name) {
                                [&](const auto& entry) { return names_author(entry, key); });
 }
 
-/// Ignores the spelling, as the reports do. Only the name's JSON is read, which is quicker than the book's.
+/// Compares supplier names as the reports do, ignoring differences in spelling. For speed, reads only the
+/// `supplier` member of the book's JSON.
 bool has_supplier(const StoredBook& book, const std::string& name) {
     constexpr std::string_view member = R"("supplier":)";
     const std::size_t begin = book.details.find(member);

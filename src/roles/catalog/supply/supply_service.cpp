@@ -1,4 +1,4 @@
-// The leader's answers about the books to reorder.
+// Answers queries about the books to reorder at the catalog's leader.
 
 #include <bookstore/protocol/supply.hpp>
 

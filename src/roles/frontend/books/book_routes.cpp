@@ -19,12 +19,13 @@ struct ScannedSku {
     }
 };
 
-/// Like GET /v1/books?sku=, for a scan. It may be a gift card's code, and proxies log URLs.
+/// Like GET /v1/books?sku=, but takes the scanned code in the body: it may be a gift card's code, and proxies
+/// log URLs.
 Handling look_up_sku(const RouteContext& context, http::Request& request, ScannedSku scanned) {
     Query query;
     query.shape = Query::Shape::books;
     query.sku = std::move(scanned.sku);
-    http::Request read; // has no target, under which the cache would keep the answer
+    http::Request read; // has no target, so the answer is not cached under a URL
     read.deadline = request.deadline;
     co_return co_await context.reads.answer(read, std::move(query));
 }

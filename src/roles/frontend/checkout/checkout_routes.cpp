@@ -63,7 +63,7 @@ json::ShownQuote shown_quote(const shop::Quote& quote) {
     return shown;
 }
 
-/// Refuses staff-only members of the cart from other callers.
+/// Refuses a cart with staff-only fields unless the caller is staff.
 Checked<void> check_members(const RouteContext& context, const http::Request& request, const json::Cart& cart,
                             bool has_due_days) {
     if (is_staff(context.config, request)) return {};
@@ -150,7 +150,8 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
 
     CO_TRY(priced, co_await context.link.quote(wanted, request.deadline));
     const auto* quoted = priced.outcome.get<shop::Quoted>();
-    // A discount gives way to Stripe's minimum, unless the card leaves nothing for Stripe.
+    // If a discount leaves less than Stripe's minimum charge, quote again with a smaller discount. That is
+    // unnecessary if the gift card can pay the whole total.
     const bool is_too_small = quoted != nullptr && quoted->quote.total > 0 && quoted->quote.total < rest_min;
     if (is_too_small && wanted.terms && (!card || card->balance < rest_min)) {
         CO_CHECK(co_await context.levels.require(15, request.deadline));
@@ -391,8 +392,8 @@ void mark_refused_later(const RouteContext& context, const shop::StoreCustomer& 
                [&context, customer, id, deadline] { return mark_refused(context, customer, id, deadline); });
 }
 
-/// Answers with a refusal that this frontend has found, unless an earlier attempt has made the checkout. The
-/// catalog remembers the refusal first, so that no late attempt can order.
+/// Answers with this frontend's own `refusal`, unless an earlier attempt has already created the checkout.
+/// Records the refusal in the catalog first, so that a delayed attempt cannot place the order afterwards.
 Attempting refuse_checkout(const RouteContext& context, const json::NewCheckout& wanted,
                            std::optional<shop::Reserve> command, const std::string& key,
                            shop::StoreCustomer customer, http::Response refusal, base::TimePoint deadline) {

@@ -44,7 +44,7 @@ Handling create_reservation(const RouteContext& context, http::Request& request,
         .with("Idempotency-Key", made.key);
 }
 
-/// "12.50 EUR"
+/// Formats an amount like "12.50 EUR".
 std::string amount_text(const RouteContext& context, std::int64_t amount) {
     const std::string& currency = context.config.currency;
     return shop::csv_price(amount, base::decimals_of(currency)) + " " + currency;
@@ -83,7 +83,8 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
     CO_TRY(changed, co_await context.link.change(command, request.deadline));
     if (!changed.is_open() || action != shop::ChangeReservation::Action::buy) co_return std::move(changed);
 
-    // A book may be under an embargo: see shop::Sell::day.
+    // The reservation is still open, perhaps because a book is under an embargo. Try again with today's date;
+    // see shop::Sell::day.
     CO_TRY(view, co_await context.settings.read(request.deadline));
     command.day = confirms_embargo(context.config, request, answers)
                       ? shop::after_every_embargo

@@ -76,7 +76,7 @@ Handling print_card(const RouteContext& context, http::Request& request, CardPat
     co_return paper_response(request, printer);
 }
 
-/// `code` is the text of ChangeGiftCard::code.
+/// `code` is the card's code in plain text; `change.code` has only its hash and last characters.
 Handling change_card(const RouteContext& context, const http::Request& request, shop::ChangeGiftCard change,
                      std::string code) {
     if (const auto problem = change.problem()) co_return http::problem(400, *problem);
@@ -121,7 +121,7 @@ Handling replace_code(const RouteContext& context, http::Request& request, CardP
                        given.code);
 }
 
-/// The SKUs that a scan of `text` finds.
+/// Returns the SKUs that match the scanned `text`.
 std::vector<std::string> scanned_skus(const std::string& text) {
     std::vector<std::string> skus{text};
     // Scanners report a UPC with its 12 digits, or as an EAN with a leading zero.
@@ -144,7 +144,8 @@ Handling import_cards(const RouteContext& context, http::Request& request, json:
     }
     if (const auto problem = import.problem()) co_return http::problem(400, *problem);
 
-    // The log must not have the codes, so the catalog compares them with its books beforehand.
+    // The codes must not reach the replicated log in plain text. So a separate query first asks the catalog
+    // which of them match a book.
     const BookCodes scans{cards_by_scan | std::views::keys | std::ranges::to<std::vector>()};
     CO_TRY(found, co_await context.link.ask(method::find_book_codes, scans, request.deadline));
     for (const std::string& code : found.codes)

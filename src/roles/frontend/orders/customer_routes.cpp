@@ -53,8 +53,9 @@ std::optional<std::string> reduce_to_recipient(const shop::OrderView& order,
            record::to_json(customer->billing->name) + "}";
 }
 
-/// The shop must deliver to a new country, and the tax needs the state of some addresses. A new place of tax
-/// replaces the invoice, after the address has changed, so the question about that invoice comes here.
+/// Checks a corrected address: the shop must deliver to its country, and some addresses need a state for the
+/// tax. A new tax area replaces the invoice after the address has been stored, so any confirmation for that
+/// invoice must be requested now.
 Checking<void> check_address(const RouteContext& context, const http::Request& request,
                              const ReadOrderAnswer& found, shop::Questions confirmed) {
     const auto corrected =
@@ -160,7 +161,7 @@ Checking<void> note_correction(const RouteContext& context, const http::Request&
     if (before.email != after.email)
         CO_CHECK(co_await store_former_email(context, command, before.email, request.deadline));
     const auto noted = co_await make_order_change(context, std::move(command), request.deadline);
-    // An earlier step of this request may have changed the order.
+    // Report a 503 as an unknown outcome, because an earlier step of this request may have changed the order.
     if (!noted)
         co_return noted.error().status == 503 ? Rejection(base::Errc::outcome_unknown) : noted.error();
     const shop::OrderView then = noted->order.value_or(known);

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t statement_invoices_max = 500;
 
-/// Matches a customer who has no e-mail address. Two people may share a name, so their addresses must agree.
+/// Identifies customers who have no e-mail address. Two people may share a name, so the postal addresses must
+/// match, too.
 bool is_same_customer(const shop::Customer& one, const shop::Customer& other) {
     const auto address_of = [](const shop::Customer& person) {
         return person.address ? person.address : person.as_billing().address;
@@ -30,7 +31,7 @@ Checking<std::vector<ShownOrder>> open_orders(const RouteContext& context, shop:
     for (const bool credits : {false, true}) {
         ListOrders wanted{
             .email = customer.email, .limit = base::limits::page_orders_max, .with_mails = true};
-        wanted.flagged = credits; // every debt of the shop has a flag
+        wanted.flagged = credits; // an order for which the shop owes money is always flagged
         if (!credits) wanted.payment = shop::payment_status::unpaid;
         for (bool more = true; more;) {
             CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, deadline));

@@ -272,7 +272,8 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     shop::correct_deadline(order, settings.time_zone);
     order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
-    if (order.customer != 0 && !order.person) order.steps.clear(); // an erasure ends their undoing
+    // Steps cannot be undone after the customer's data has been erased.
+    if (order.customer != 0 && !order.person) order.steps.clear();
     auto actions = shop::actions_of(order);
     order.undoable_refunds = shop::undoable_refunds(order);
     if (const shop::StaffStep* step = shop::last_step(order);

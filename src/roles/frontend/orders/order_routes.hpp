@@ -23,7 +23,8 @@ inline http::Response too_many_codes(base::Duration wait) {
 /// The gift card with this code. Limits the codes that strangers can try.
 Checking<shop::CardStatus> look_up_card(const RouteContext& context, const http::Request& request,
                                         std::string code);
-/// Sets CardCode::finds_book of a code that may become a card's. Only the frontend has its `text`.
+/// Sets `code.finds_book` if scanning `text`, the proposed code of a gift card, would find a book. The
+/// frontend must check this, because the command has only the code's hash.
 Checking<void> note_book(const RouteContext& context, std::string text, shop::CardCode& code,
                          base::TimePoint deadline);
 /// Proposes a command about a till or gift cards, whose terms have a key. Every answer names that key.
@@ -40,8 +41,8 @@ inline constexpr std::uint64_t order_versions_max = 1'000'000;
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
                            int status = 200, const shop::OrderChanged& change = {},
                            std::vector<shop::Payment> give_back = {});
-/// The answer to an undo, which has left the order as `found` has it. That of a void names the money to give
-/// back.
+/// Returns the response to an undo; `found` is the order after it. If the undo has voided a sale, the
+/// response lists the money to give back.
 Handling shown_undoing(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
                        shop::OrderChanged change);
 /// Whether the day for the payment of an unpaid order has passed.

@@ -156,7 +156,8 @@ awaitable<findings::Process> Watcher::report_of(std::string name, net::Endpoint 
     co_return process;
 }
 
-/// Beside the rounds, which may have begun before a fault, and which wait long for a paused process.
+/// Polls all processes now. The regular poll is no substitute: it may have begun before a fault, and it waits
+/// a long time for a paused process.
 awaitable<findings::Facts> Watcher::fresh_facts() {
     std::vector<net::Promise<findings::Process>> reports;
     for (const cluster::ReplicaView& replica : monitor_.views())

@@ -38,7 +38,8 @@ class Watcher {
 public:
     static constexpr base::Duration interval = base::seconds(15); ///< between two rounds that may mail
     static constexpr base::Duration call_time = base::seconds(3);
-    static constexpr std::size_t fresh_requests_max = 8; ///< at a time, because each calls every process
+    /// Limits concurrent no-cache requests, because each of them calls every process.
+    static constexpr std::size_t fresh_requests_max = 8;
 
     /// `status` returns GET /v1/status without its findings.
     Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, const SettingsCache& settings,
@@ -47,8 +48,8 @@ public:
     void start();
     void stop();
 
-    /// GET /v1/status. Asks the processes for the next request. Only with Cache-Control: no-cache it waits
-    /// for them, and says whether the shop is whole now.
+    /// GET /v1/status. Answers from the last poll, and starts a new one if that is stale. With Cache-Control:
+    /// no-cache, it first polls all processes, so that `whole` and `missing` are current.
     Handling status_page(http::Request& request);
     /// GET /v1/findings.
     Handling answer(http::Request& request);

@@ -32,7 +32,7 @@ private:
     std::unordered_map<std::int64_t, std::string> by_quarter_;
 };
 
-/// Sets the currency of `document`, and returns the names of the shop's days.
+/// Sets the currency of `document`, and returns a formatter for days in the shop's time zone.
 Checking<DayNames> localise(const RouteContext& context, auto& document, base::TimePoint deadline) {
     CO_TRY(view, co_await context.settings.read(step_deadline(context, deadline)));
     document.currency = context.config.currency;
@@ -233,7 +233,8 @@ Handling report_movements(const RouteContext& context, http::Request& request, M
                           Answers<MovementReport> reply) {
     CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
     const std::string& zone = view->settings.time_zone;
-    // Today ends with the last entry, as in the stock report, also if a frontend's clock is ahead.
+    // A boundary in the future becomes "no limit". Today then includes all entries, as in the stock report,
+    // even those stamped by a frontend whose clock is ahead.
     const auto start_of = [&, now = context.node.scheduler.wall_now()](std::chrono::sys_days day) {
         const base::WallTime start = base::start_of_day(day, zone);
         return start <= now ? start : base::WallTime{INT64_MAX};
@@ -325,7 +326,8 @@ Handling print_return(const RouteContext& context, http::Request& request, Retur
     co_return paper_response(request, printer);
 }
 
-/// The repetition of a booked return passes, too, unless its delivery was undone meanwhile.
+/// Refuses a return whose lines name an unknown delivery. A retry of a return that is already booked passes
+/// this check, unless its delivery has been undone since.
 Checking<void> check_deliveries(const RouteContext& context, SentBackLines named, base::TimePoint deadline) {
     std::erase_if(named.lines, [](const auto& line) { return line.delivery == shop::EntryNumber{}; });
     if (named.lines.empty()) co_return Checked<void>();

@@ -50,8 +50,8 @@ Handling show_till(const RouteContext& context, http::Request& request, TillPath
     co_return Reply(found.tills.at(0)).with("Cache-Control", "no-store");
 }
 
-/// Whether more cash leaves than the drawer should hold, or a count differs by more than both the expected
-/// cash and 100 units of the currency.
+/// Whether `change` needs a confirmation. A withdrawal does if it exceeds the expected cash. A count does if
+/// its difference from the expected cash exceeds both that cash and 100 units of the currency.
 bool is_large_for(const Till& till, const shop::TillFacts& change, const std::string& currency) {
     if (!change.counted) return -change.amount > till.expected;
     std::int64_t plausible = 100;
@@ -60,8 +60,9 @@ bool is_large_for(const Till& till, const shop::TillFacts& change, const std::st
     return till.is_open && std::abs(*change.counted - till.expected) > std::max(till.expected, plausible);
 }
 
-/// Only the ledger knows the drawer's cash, but only the catalog knows whether the request is a repetition.
-/// So the catalog asks the question. A request that cannot get the question does not wait for the ledger.
+/// Only the ledger knows the cash in the drawer, and only the catalog knows whether the request is a retry.
+/// So the frontend sets `is_large` from the ledger, and the catalog asks for the confirmation. Deposits and
+/// confirmed requests skip the ledger.
 Checking<shop::MoneyBooked> change_till(const RouteContext& context, shop::ChangeTill change,
                                         base::TimePoint deadline) {
     if (change.till.amount <= 0 && !has_question(change.terms.confirmed, shop::Question::large_amount)) {

@@ -145,20 +145,23 @@ Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::Tim
     co_return co_await shop_.read(wanted, deadline);
 }
 
-/// The last refund pays only what others have left, so the failure of any refund can leave money behind.
+/// Sums all refunds of the payment. The last refund pays only what the earlier ones have left, so the
+/// customer is still owed money if any of them fails.
 Call<void> StripeLink::review_stray_refund(std::string payment_id, base::TimePoint deadline) {
     CO_TRY(found, co_await find_stray(payment_id, deadline));
     const shop::StrayPayment stray = found.value_or(shop::StrayPayment());
     if (stray.status != shop::stray_status::refunded) co_return base::result<void>();
-    const bool is_handled = has_handled_ && has_handled_(stray); // first, so that the list has its refund
+    // Check this before listing the refunds, so that the list includes a refund that counts as handled.
+    const bool is_handled = has_handled_ && has_handled_(stray);
     const stripe::Filter filter{payment_id};
     CO_TRY(refunds, co_await client_.all<stripe::Refund>(filter, deadline));
     std::int64_t left = stray.amount;
     for (const stripe::Refund& refund : refunds)
         left -= refund.failed ? 0 : refund.amount;
-    // Stripe does not list a refund that is unsent, or had nothing left to send. An unhandled refund of the
-    // staff will still be sent, so it has not failed. An automatic one must not be sent: the staff may have
-    // paid by hand after a failure that a restore has lost.
+    // Stripe does not list a refund that has not been sent, or that had nothing left to pay. If the staff
+    // requested it and it is not handled yet, it will still be sent, so it has not failed. An automatic
+    // refund is marked as failed so that it is not sent: a restore may have lost an earlier failure, after
+    // which the staff paid by hand.
     const bool is_automatic = stray.refund == stray.id;
     const bool is_sent = std::ranges::contains(refunds, stray.refund, &stripe::Refund::entry);
     if (left <= 0 || !(is_sent || is_handled || is_automatic)) co_return base::result<void>();
@@ -384,8 +387,8 @@ Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<sh
         std::optional<stripe::Request> request = stripe::create_refund(refund);
         base::result<std::string> answer = Errc::invalid_argument;
         if (request) answer = co_await client_.send(*request, deadline);
-        // Stripe repeats a 500 for a day, and a key may lack the right to refund. Each attempt tries to note
-        // that.
+        // These errors can last long: Stripe replays a 500 for a day, and the API key may lack the permission
+        // to refund. So each failed attempt tries to mark the refund as pending.
         if (!answer && (answer.error() == Errc::outcome_unknown || answer.error() == Errc::unreachable))
             std::ignore = co_await note_waiting(entry, deadline);
         if (!answer && answer.error() != Errc::invalid_argument) co_return answer.error();

@@ -48,8 +48,8 @@ private:
     Call<ReadOrderAnswer> find_payment(std::string payment_id, base::TimePoint deadline);
     /// Nothing: the payment is not of a session of this shop.
     Call<std::optional<stripe::Session>> find_session(std::string payment_id, base::TimePoint deadline);
-    /// Commits that the refund of a stray payment has failed, if the customer lacks money that is not on its
-    /// way.
+    /// Commits that the refund of a stray payment has failed, if the customer is still owed money and no
+    /// refund is about to pay it.
     Call<void> review_stray_refund(std::string payment_id, base::TimePoint deadline);
     /// Returns the payment's order as it was before.
     Call<ReadOrderAnswer> review_refunds(std::string payment_id, base::TimePoint deadline);
@@ -64,7 +64,8 @@ private:
     /// Finds or creates it at Stripe. The result has the entry's number as its id.
     Call<stripe::Refund> make_refund(shop::Entry entry, std::optional<shop::OrderView> order,
                                      base::TimePoint deadline);
-    /// Marks the refund of `entry` as pending, and the order's later ones at Stripe, which wait behind it.
+    /// Marks the refund of `entry` as pending, and also the order's later Stripe refunds, which must wait for
+    /// it.
     Call<void> note_waiting(shop::Entry entry, base::TimePoint deadline);
     /// `order`: nothing for a stray payment.
     Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The movements of each gift card, as tables of `ledger.db` that follow from the journal.
+/// Tables in `ledger.db` that hold each gift card's movements. They are derived from the journal.
 /// Thread and failures: as for LedgerTables.
 
 #include <bookstore/protocol/sales_figures.hpp>
@@ -21,9 +21,10 @@ std::int64_t move_cards(LedgerTables& tables, const shop::Entry& entry, const sh
 /// Adds the order's number to the movement by which its checkout has debited the card.
 void name_order(LedgerTables& tables, const shop::Entry& placed, shop::CardNumber card);
 
-/// The item of a SalesPart that has money for gift cards. Only the report by gift cards shows such a part.
+/// A placeholder item that marks a SalesPart as gift card money. Only the report by gift cards shows such
+/// parts.
 inline constexpr shop::ItemId gift_cards_item{UINT64_MAX - 1};
-/// The entry's money for sold gift cards as takings, and for those that are paid out as refunds.
+/// Returns the entry's gift card money: sales of cards count as takings, and payouts count as refunds.
 std::vector<SalesPart> card_sales(const shop::Entry& entry, const std::string& currency);
 
 } // namespace bookstore::roles::order

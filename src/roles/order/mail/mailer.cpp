@@ -30,7 +30,8 @@ using shop::UnsentMail;
 /// Whether the entries `first` and `next`, which follow each other, belong to one change of an order.
 bool is_same_change(const shop::Entry& first, const shop::Entry& next) {
     using namespace shop::entry_type;
-    // The shop serves a waiting order book by book, and each of these entries has its own news.
+    // A waiting order gets its copies book by book, and each such entry is a separate change for the
+    // customer.
     const auto stands_alone = [](const shop::Entry& entry) {
         constexpr std::array types{order_allocated, order_rescheduled, order_deallocated, embargo_changed};
         return std::ranges::contains(types, entry.type);
@@ -130,12 +131,13 @@ private:
         co_return std::move(stored.entries.front().entry);
     }
 
-    /// The last entry of the change that `entry` belongs to. Between two of them an order may lack a payment
-    /// or a refund, so a mail would name amounts that were never true.
+    /// Returns the last entry of the change that `entry` belongs to. In the middle of a change, the order may
+    /// still lack a payment or a refund, so a mail written from that state would show wrong amounts.
     Call<shop::EntryNumber> end_of_change(shop::Entry entry, base::TimePoint deadline) {
         const auto is_last = [&] { return entry.number == context_.replica.state().cursor().number; };
         for (;;) {
-            if (is_last()) CO_CHECK(co_await context_.journal.catch_up(deadline)); // a page may end anywhere
+            // The journal is copied in pages, and a page may end in the middle of a change.
+            if (is_last()) CO_CHECK(co_await context_.journal.catch_up(deadline));
             if (is_last()) co_return entry.number;
             CO_TRY(next, co_await entry_from(shop::EntryNumber{number(entry.number) + 1}, deadline));
             if (!is_same_change(entry, next)) co_return entry.number;
@@ -425,7 +427,8 @@ private:
     }
 
     awaitable<void> run(std::uint64_t id, bool repeated) {
-        // A new leader may still be applying, and a deposed one may not know it yet.
+        // Wait for a read barrier: a new leader may still be applying entries, and a deposed leader may not
+        // know that it is deposed.
         const auto current = co_await replica_.read_barrier(step_deadline());
         if (const UnsentMail* found = outbox().find(id);
             current && leads() && found != nullptr && found->is_waiting()) {

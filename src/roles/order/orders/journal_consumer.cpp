@@ -176,7 +176,8 @@ struct ConsumerService final : Service {
         co_return std::nullopt;
     }
 
-    /// Gives way to new entries after each attempt, because an attempt can take its whole time.
+    /// Retries the lanes that are due. Returns early when new entries wait, because each attempt can take up
+    /// to handle_time.
     awaitable<void> retry_lanes() {
         for (auto next = lanes.begin(); next != lanes.end() && task.active();) {
             const auto current = next++;
@@ -196,7 +197,8 @@ struct ConsumerService final : Service {
         }
     }
 
-    /// A lane may wait for days, so its pause grows to an eighth of that time.
+    /// Schedules the lane's next attempt. A lane may fail for days, so the pause grows to an eighth of the
+    /// time that it has been failing, up to lane_pause_max.
     void postpone(Lane& lane, std::string why) {
         const base::TimePoint now = node.scheduler.now();
         lane.backoff.fail(now, node.random);
@@ -259,7 +261,7 @@ struct ConsumerService final : Service {
     shop::EntryNumber position{}; ///< the last entry that was handled or passed; the cursor may be behind it
     bool store_due = false;
     std::uint64_t passed_entries = 0;  ///< since the cursor was stored
-    std::map<std::string, Lane> lanes; ///< those that wait
+    std::map<std::string, Lane> lanes; ///< only the lanes that wait for a retry
 
     std::string reason; ///< of the last failure
     base::LogLimit log_limit{base::seconds(60)};

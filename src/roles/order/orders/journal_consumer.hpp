@@ -14,7 +14,7 @@ struct JournalConsumer {
     static constexpr base::Duration unstored_time_max = base::milliseconds(100);
     /// It is also stored after this many entries that were not handled.
     static constexpr std::uint64_t passed_entries_max = 10'000;
-    /// When this many lanes wait, the next entry that fails holds up all later ones.
+    /// When this many lanes wait for a retry, a failure in any other lane blocks all later entries.
     static constexpr std::size_t waiting_lanes_max = 100;
     static constexpr base::Duration lane_pause_max = std::chrono::minutes(30);
 
@@ -28,8 +28,9 @@ struct JournalConsumer {
     std::function<boost::asio::awaitable<std::optional<std::string>>(shop::Entry entry,
                                                                      base::TimePoint deadline)>
         handle;
-    /// An entry that fails holds up only the later entries of its lane; without a lane, all. The cursor stays
-    /// before the oldest waiting entry, so a new leader repeats all entries from there.
+    /// Returns the entry's lane: a key for entries that must be handled in order. A failed entry blocks only
+    /// the later entries of its lane, or all later entries if it has no lane. The cursor stays before the
+    /// oldest waiting entry, so a new leader repeats all entries from there.
     std::function<std::string(const shop::Entry& entry)> lane = {};
     /// Commits what handle() has gathered, before the cursor passes those entries. Returns like handle().
     std::function<boost::asio::awaitable<std::optional<std::string>>(base::TimePoint deadline)> commit = {};

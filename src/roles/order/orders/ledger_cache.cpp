@@ -17,8 +17,8 @@ namespace {
 constexpr std::size_t ledger_rows_at_once = 500;
 constexpr std::uint64_t ledger_jobs_max = 64;
 constexpr base::Duration quiet_check_interval = base::seconds(5), busy_check_interval = base::seconds(1);
-/// The pause after ledger_rows_at_once entries, while the shop sells and no request waits. The ledger then
-/// takes about 1,500 entries a second, and a twentieth of a processor.
+/// The pause after each ledger_rows_at_once entries, while the shop is selling and no request waits for the
+/// ledger. It limits the ledger to about 1,500 entries a second and 5 % of a core.
 constexpr base::Duration ledger_busy_pause = base::milliseconds(300);
 constexpr base::Duration ledger_failure_pause = std::chrono::minutes(10);
 

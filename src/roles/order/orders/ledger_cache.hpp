@@ -75,7 +75,7 @@ private:
     std::unique_ptr<base::Timer> timer_;
 };
 
-// The features that have tables in `ledger.db`. Each is in the folder of its name.
+// Each function serves the reads of a feature with tables in `ledger.db`, and is defined in its folder.
 void serve_supply(LedgerCache& ledger);
 void serve_tills(LedgerCache& ledger);
 void serve_gift_cards(LedgerCache& ledger);

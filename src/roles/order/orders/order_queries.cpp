@@ -14,7 +14,8 @@
 namespace bookstore::roles::order {
 namespace {
 
-/// Searching this many bytes in memory counts as reading one order. This limits a turn of the loop.
+/// To limit the work in one turn of the loop, searching this many bytes in memory counts as reading one
+/// order.
 constexpr std::size_t searched_bytes_like_one_read = 500;
 
 bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted,
@@ -73,7 +74,8 @@ private:
     Call<Numbers> search(ListOrders wanted, OrderList& page, base::TimePoint deadline);
     /// The recorded orders of a SearchBlock, in rising order.
     Numbers orders_in_block(std::uint64_t index) const;
-    /// Reads and searches the block of `numbers`, and keeps it for the next search.
+    /// Reads the SearchBlock that contains `numbers` from disk, searches it, and caches it for the next
+    /// search.
     Call<std::set<shop::OrderNumber>> search_on_disk(Numbers numbers, const NamePattern& pattern,
                                                      base::TimePoint deadline);
     void add_orders_with_mails(Numbers& numbers, const ListOrders& wanted, std::size_t limit) const;
@@ -154,7 +156,8 @@ Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::siz
     co_return orders_.numbers(wanted.after, limit, wanted.newest);
 }
 
-/// Names have no index on the disk, because an erasure could not remove all its copies.
+/// Scans the names instead of using an index on disk, because erasing a customer could not remove every copy
+/// of the name from such an index.
 Call<OrderQueries::Numbers> OrderQueries::search(ListOrders wanted, OrderList& page,
                                                  base::TimePoint deadline) {
     Numbers found;
@@ -236,7 +239,7 @@ Call<std::set<shop::OrderNumber>> OrderQueries::search_on_disk(Numbers numbers, 
     }
     block.finish();
     std::set<shop::OrderNumber> found = block.find(pattern);
-    // A block that was read during a change may hold an erased name.
+    // Do not cache the block if a customer changed while it was read: it may hold an erased name.
     if (customer_changes_ == changes_before) blocks_.keep(std::move(block));
     co_return found;
 }

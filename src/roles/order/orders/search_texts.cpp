@@ -96,7 +96,7 @@ std::set<shop::OrderNumber> SearchBlock::find(const NamePattern& pattern) const 
     };
     const std::string& all = names_.all;
     for (const std::vector<std::string>& words : pattern.spellings) {
-        // The longest word finds the candidates. It may run from one text into the next.
+        // Find candidates by the longest word. A hit may span two adjacent texts, so each is checked again.
         const std::string& longest = words.front();
         std::size_t from = 0;
         while (const void* hit =

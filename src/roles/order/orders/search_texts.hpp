@@ -1,7 +1,8 @@
 #pragma once
 
 /// \file
-/// The names, titles and telephone numbers of orders, folded for a search. Only memory holds them. No I/O.
+/// The names, titles and telephone numbers of orders, normalized for searching. They are kept only in memory.
+/// No I/O.
 
 #include <map>
 #include <set>
@@ -14,11 +15,11 @@ namespace bookstore::roles::order {
 struct NamePattern {
     explicit NamePattern(std::string_view sought);
 
-    std::set<std::vector<std::string>> spellings; ///< the words of each, the longest first
-    std::string phone;                            ///< digits; empty: it is no telephone number
+    std::set<std::vector<std::string>> spellings; ///< each spelling's words, longest first
+    std::string phone;                            ///< the digits, if the query looks like a phone number
 };
 
-/// The texts of the orders whose numbers give the same index_of().
+/// The searchable texts of up to orders_max consecutive orders: those with the same index_of().
 class SearchBlock {
 public:
     static constexpr std::uint64_t orders_max = 256;
@@ -28,10 +29,11 @@ public:
 
     void add_order(const shop::Order& order);
     void add_customer(shop::OrderNumber order, std::uint64_t id, const shop::Customer& customer);
-    /// Call it last, to free spare memory.
+    /// Frees spare memory. Call it after the last addition.
     void finish();
 
-    /// The orders in which one title, name or reference has all words, or whose telephone number fits.
+    /// Returns the orders in which a single title, name or reference contains all words of `pattern`, or
+    /// whose telephone number matches.
     std::set<shop::OrderNumber> find(const NamePattern& pattern) const;
 
     std::uint64_t index() const { return index_; }
@@ -48,7 +50,7 @@ private:
 
         std::string all;
         std::vector<std::uint32_t> ends;
-        std::vector<std::uint8_t> orders; ///< within the block
+        std::vector<std::uint8_t> orders; ///< each text's order, as an offset within the block
     };
 
     void add_name(shop::OrderNumber order, std::string_view text);
@@ -59,18 +61,18 @@ private:
     Texts names_, phones_;
 };
 
-/// Keeps the newest blocks that fit. Each search goes through all blocks, so dropping the least recently used
-/// one would keep none until its next use.
+/// Caches the newest blocks that fit in `bytes_max`. LRU eviction would not work: each search scans all
+/// blocks, so every block would be evicted before its next use.
 class SearchBlocks {
 public:
     static constexpr std::size_t usual_bytes_max = 64u << 20;
 
     explicit SearchBlocks(std::size_t bytes_max = usual_bytes_max) : bytes_max_(bytes_max) {}
 
-    /// Null if it is not kept. Valid until the next change.
+    /// Returns null if the block is not cached. The pointer is valid until the next keep() or drop().
     const SearchBlock* find(std::uint64_t index) const;
     void keep(SearchBlock block);
-    /// Drops the blocks that may have this customer; 0: all.
+    /// Drops the blocks that may contain this customer, or all blocks if `customer` is 0.
     void drop(std::uint64_t customer);
     std::size_t bytes() const { return bytes_; }
 

@@ -228,7 +228,7 @@ private:
             now() + (swept ? idle_pause(sweep_pause) : slowed(retry, backoff.since, sweep_pause));
     }
 
-    /// See StripeLink::HasHandled. If the answer is no, the next sweep reviews the payment again.
+    /// Implements StripeLink::HasHandled. If it returns false, the next sweep reviews the payment again.
     bool has_handled(const shop::StrayPayment& stray) {
         if (replica_.state().follower("refunds") >= stray.refund) return true;
         unhandled_.insert(stray.payment_id);

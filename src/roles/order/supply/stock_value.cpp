@@ -34,7 +34,7 @@ std::int64_t move_at_average(BookValue& book, std::int64_t copies) {
     return std::abs(value);
 }
 
-/// Says why a book's value has changed. The reference outlives it.
+/// Attributes the changes of a book's value to kinds of stock movement. The book must outlive this object.
 class Causes {
 public:
     explicit Causes(const BookValue& book) : book_(book), explained_(book.value) {}
@@ -43,7 +43,7 @@ public:
         movements.add(kind, value);
         explained_ += value;
     }
-    /// Gives `kind` the change that has no cause yet.
+    /// Attributes to `kind` the part of the change that is not explained yet.
     void add_rest(StockMovements::Kind kind) { add(kind, book_.value - explained_); }
 
     StockMovements movements;
@@ -53,7 +53,8 @@ private:
     std::int64_t explained_;
 };
 
-/// Calls `change` with the book and its Causes, and stores the result. A change without a cause is `counted`.
+/// Calls `change` with the book and its Causes, and stores the result. Any change of value that remains
+/// unexplained is booked as StockMovements::counted.
 void change_value(LedgerTables& tables, ItemId item, base::WallTime at, const auto& change) {
     const BookValue before = find_value(tables, item);
     BookValue book = before;
@@ -116,13 +117,14 @@ public:
             deliver(copies, entry_.type == shop::entry_type::book_added ? book_.price : std::nullopt);
         if (is_sold) causes_.add_rest(&StockMovements::sold);
         if (entry_.type == shop::entry_type::supplier_returned) causes_.add_rest(&StockMovements::sent_back);
-        if (revalues) revalue(entry_.purchased().empty() ? 0 : book_.copies()); // a line makes them free
+        // If the entry also has a purchase line, the copies count as free and get no value.
+        if (revalues) revalue(entry_.purchased().empty() ? 0 : book_.copies());
     }
 
 private:
     using Lots = std::vector<DeliveredLot>;
 
-    /// Gives all copies but the `free` ones the book's price.
+    /// Values all copies at the book's purchase price, except for `free` copies, which get no value.
     void revalue(std::int64_t free) {
         causes_.add_rest(&StockMovements::counted);
         book_.free = free;
@@ -132,7 +134,8 @@ private:
     }
 
     void set_price(std::int64_t price) {
-        // A correction may be what gives free copies their price.
+        // The book's first price values its existing copies. Free copies stay free, unless this entry
+        // corrects a delivery, which may be giving them their price.
         if (!std::exchange(book_.price, price)) revalue(mark_.replaces == EntryNumber{} ? book_.free : 0);
     }
 
@@ -190,7 +193,8 @@ private:
         if (copies <= 0) return void(move_at_average(book_, copies));
 
         const bool is_addition = book_.price && !price && mark_.purpose != "delivery";
-        const bool moves_in = entry_.import && mark_.purpose != "delivery"; // a catalogue has no invoice
+        // Stock from a catalogue import has no supplier's invoice, so it does not count as bought.
+        const bool moves_in = entry_.import && mark_.purpose != "delivery";
         const DeliveredLot lot{entry_.number,
                                corrects ? mark_.replaces : mark_.id,
                                entry_.at,
@@ -202,7 +206,8 @@ private:
                                is_addition,
                                !is_addition && !moves_in,
                                line.has_value()};
-        // Of an entry's lines for one book, the last one stays, unless it is a smaller line total.
+        // The table has one row per entry and book. A later line replaces an earlier one, unless it has a
+        // line total and a smaller value.
         if (const auto other = find_delivery(tables_, item_, lot.entry);
             !other || !lot.has_total || other->value() <= lot.value())
             store(lot);
@@ -211,7 +216,7 @@ private:
         causes_.add_rest(kind_of(lot));
     }
 
-    /// Spreads a corrected line over all rows that its delivery had for the book.
+    /// Distributes a corrected line's copies and total over all lots of this book in the corrected delivery.
     void correct_lots(Lots& all, std::int64_t copies, std::optional<std::int64_t> price, Lot line) {
         std::int64_t done = 0;
         for (auto lot = all.begin(); lot != all.end(); ++lot) {
@@ -228,8 +233,9 @@ private:
         move_at_average(book_, copies);
     }
 
-    /// Gives the first of `lots` more or fewer copies, and another rate. Its invoice changes by the whole
-    /// difference. The part for copies that have left the shop counts as `revalued`.
+    /// Adds `copies`, which may be negative, to the first of `lots`, and sets its rate. The whole change in
+    /// the lot's cost is booked as the lot's kind of movement. The share of copies that have already left the
+    /// shop is then offset as `revalued`.
     void correct(std::span<DeliveredLot> lots, std::int64_t copies, Lot rate) {
         DeliveredLot& lot = lots.front();
         const std::int64_t invoice = lot.value();
@@ -259,7 +265,7 @@ private:
         for (const DeliveredLot& later : lots)
             if (later.copies > 0) floors.push_back(later.rate.worth(staying));
         const std::int64_t least = floors.empty() ? rate.worth(staying) : std::ranges::min(floors);
-        // The share of a line total is rounded, so take the difference of two shares.
+        // Shares of a line total are rounded, so subtract two shares instead of valuing `copies` directly.
         const std::int64_t moved = lot.has_total
                                        ? former.worth(lot.copies) - former.worth(lot.copies - copies)
                                        : former.worth(copies);
@@ -267,7 +273,8 @@ private:
         shift_value(book_, copies, std::max(change, std::min<std::int64_t>(least - book_.value, 0)));
     }
 
-    /// The copies that the import has found get their former value back, as far as they are still there.
+    /// Undoes an import's revaluation. The copies from before the import get their former value back, if they
+    /// are still in stock.
     void undo_revaluation(const DeliveredLot& kept, std::int64_t copies) {
         shift_value(book_, copies, (copies < 0 ? kept.rate : usual_rate(book_)).worth(copies));
         causes_.add_rest(&StockMovements::counted);
@@ -333,7 +340,7 @@ private:
 
 // ---- Orders ----
 
-/// Copies that a step has taken off an open order without a restock.
+/// Copies that a staff action has removed from an open order without returning them to stock.
 struct LostCopies {
     EntryNumber entry{};
     Lot lot;
@@ -342,8 +349,8 @@ struct LostCopies {
 
 /// The copies of a book that have left the shop for one order, at the value with which they left.
 struct Handover {
-    Lot sold;                     ///< keeps returned copies that were not restocked
-    std::vector<LostCopies> lost; ///< by the last steps, if the copies had a value
+    Lot sold;                     ///< still includes returned copies that were not restocked
+    std::vector<LostCopies> lost; ///< the latest losses of copies that had a value
     bool has_value = false;
     base::WallTime at{}, former_sale{}; ///< BookValue::last_sale after and before it
     std::vector<Lot> restockings;       ///< the book before and after each return that may be undone
@@ -405,7 +412,7 @@ void exchange_copies(BookValue& book, Lot& out, std::int64_t copies, bool has_va
     move_at_average(book, has_value ? copies - back.copies : copies);
 }
 
-/// The undoing of a loss brings back the value that this loss took.
+/// Books a loss of copies, or its undoing. An undo restores the value that the same loss removed.
 void exchange_lost(BookValue& book, std::vector<LostCopies>& lost, const shop::Entry& entry,
                    std::int64_t copies) {
     const auto undone =
@@ -497,7 +504,8 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
                 exchange_lost(book, handover.lost, entry, change.in_shop);
             else
                 return;
-            // Sales move what the margins call their cost. The rest takes back what a count has booked.
+            // Book the same cost of sales as the margin report, if it has one. Any remaining change is booked
+            // as `counted`, which offsets what an earlier stock count has booked.
             if (handover.has_value && !change.untracked && (was_sold || is_sold))
                 causes.add(&StockMovements::sold, -margin.value);
             else if (was_sold || is_sold)

@@ -11,9 +11,9 @@
 
 namespace bookstore::roles::order {
 
-/// `stock` has a BookValue for each quarter of an hour in which a book has changed, and `margins` has the
-/// ValueFigures of its sales then. `movements` has the StockMovements of all books then. A day begins with
-/// such a quarter in every time zone.
+/// The tables divide time into quarters of an hour, because a day starts on such a boundary in every time
+/// zone. For each quarter in which a book has changed, `stock` has its BookValue and `margins` has the
+/// ValueFigures of its sales. `movements` has each quarter's StockMovements, summed over all books.
 inline constexpr const char* value_schema = R"(
     BEGIN;
     CREATE TABLE IF NOT EXISTS titles(item INTEGER PRIMARY KEY, title, isbn, topic, supplier, supplier_key);
@@ -61,7 +61,9 @@ struct BookValue {
     shop::EntryNumber valued_by{}; ///< the last entry that has given all copies one price
     base::WallTime last_sale{}, last_delivery{};
     std::int64_t quarter = 0; ///< the quarter of an hour under which this value is stored
-    std::int64_t free = 0;    ///< copies that came for nothing before the first price, which leaves them out
+    /// Copies that were delivered free of charge before the book had a price. Its first price does not apply
+    /// to them.
+    std::int64_t free = 0;
     static constexpr auto fields() {
         using B = BookValue;
         return list(&B::balance, &B::value, &B::price, &B::reserved, &B::valued_by, &B::last_sale,
@@ -80,7 +82,7 @@ struct DeliveredLot {
         shop::EntryNumber correction{};
         Lot rate;
         std::optional<std::int64_t> price;
-        std::int64_t copies = 0; ///< that the correction has added, if it had a line total
+        std::int64_t copies = 0; ///< the copies that a correction with a line total has added
         static constexpr auto fields() {
             return list(&Former::correction, &Former::rate, &Former::price, &Former::copies);
         }
@@ -94,10 +96,11 @@ struct DeliveredLot {
     Lot rate;                          ///< the value per copy at which this delivery was booked
     Lot before;                        ///< the book's other copies at that time
     bool is_addition = false;          ///< not from a supplier: no price, though the book has one
-    bool is_bought = false;            ///< it counts as StockMovements::bought, and else as `counted`
+    bool is_bought = false;            ///< booked as StockMovements::bought if true, else as `counted`
     bool has_total = false;            ///< `rate` is or was a line total
     std::vector<Former> former = {};
-    /// Set if the row stands for an import that has revalued `before`: the former BookValue::valued_by.
+    /// Set only if this row records an import's revaluation of `before`. Holds the former
+    /// BookValue::valued_by, for an undo.
     std::optional<shop::EntryNumber> valued_by = {};
     static constexpr auto fields() {
         using D = DeliveredLot;
@@ -111,9 +114,9 @@ struct DeliveredLot {
 /// The book's last deliveries from suppliers, newest first.
 std::vector<DeliveredLot> last_deliveries(LedgerTables& tables, shop::ItemId item,
                                           std::int64_t limit = INT64_MAX);
-/// Also finds a delivery that was undone.
+/// Returns the book's delivery with this entry number, even if it was undone.
 std::optional<DeliveredLot> find_delivery(LedgerTables& tables, shop::ItemId item, shop::EntryNumber entry);
-/// Stores the slip of supplier.returned.
+/// Stores the return slip for a supplier.returned entry.
 void add_supplier_return(LedgerTables& tables, const shop::Entry& entry);
 
 // Each entry of the journal goes to one of these two, in order.
@@ -124,7 +127,7 @@ void value_order(LedgerTables& tables, const shop::Entry& entry, const shop::Ord
 /// For any other entry, and for those of an order that a recovery has lost.
 void value_stock(LedgerTables& tables, const shop::Entry& entry);
 
-/// The book as it is now.
+/// Returns the book's current value.
 BookValue find_value(LedgerTables& tables, shop::ItemId item);
 
 ValuePage read_values(const ReadValues& wanted, LedgerTables& tables);

@@ -5,8 +5,8 @@
 namespace bookstore::roles::order {
 namespace {
 
-/// The delivery that `line` names. Otherwise the newest one that brought enough copies at a price, or else
-/// the largest.
+/// Returns the delivery that `line` names. Otherwise returns the newest delivery with a price and enough
+/// copies, or else the largest delivery.
 std::optional<DeliveredLot> credited_delivery(LedgerTables& tables, const shop::SentBackLine& line) {
     if (auto named = find_delivery(tables, line.item, line.delivery)) return named;
     const std::vector<DeliveredLot> all = last_deliveries(tables, line.item);
@@ -16,7 +16,7 @@ std::optional<DeliveredLot> credited_delivery(LedgerTables& tables, const shop::
     return enough != all.end() ? *enough : std::ranges::max(all, {}, &DeliveredLot::copies);
 }
 
-/// Credits the delivery's purchase price, or else the book's.
+/// Builds a line of the return slip. It uses the delivery's purchase price, or else the book's.
 SupplierReturnLine slip_line(LedgerTables& tables, const shop::Line& leaving,
                              const std::optional<DeliveredLot>& delivery) {
     SupplierReturnLine line{leaving.item, leaving.quantity};
@@ -29,7 +29,8 @@ SupplierReturnLine slip_line(LedgerTables& tables, const shop::Line& leaving,
 
     line.delivered_at = delivery->at;
     if (delivery->reason != "delivery") line.reason = delivery->reason; // only an unusual reason is shown
-    // A total that also covers free copies is not what the supplier credits.
+    // Credit a share of the line total only if it differs from price times copies by rounding alone. A total
+    // that also covers free copies would understate the credit.
     const std::int64_t at_price = Lot{1, delivery->price.value_or(0)}.worth(delivery->copies);
     const bool is_rounded = delivery->price && std::abs(at_price - delivery->value()) <= delivery->copies;
     if (delivery->has_total && is_rounded) line.credit = delivery->rate.worth(line.quantity);

@@ -22,7 +22,8 @@ Till find_till(LedgerTables& tables, const std::string& name) {
     return tables.find<Till>("SELECT value FROM tills WHERE name = ?", name).value_or(Till{name});
 }
 
-/// A new name that differs from a till's only in capitals means that till. The till `main` always exists.
+/// Finds a till by name, preferring an exact match and otherwise ignoring case. Returns a new till if none
+/// matches. Any other capitalization of `main` means that till, even before its first use.
 Till till_meant(LedgerTables& tables, const std::string& name) {
     const auto found = tables.find<Till>(
         "SELECT value FROM tills WHERE lower(name) = lower(?1) ORDER BY name != ?1, name LIMIT 1", name);
@@ -99,8 +100,9 @@ Postings without_zeros(Postings postings) {
     return postings;
 }
 
-/// A restore may have lost closings. So the numbers then go on from its time in seconds, which is its entry's
-/// number in millions.
+/// Returns the number of the till's next closing. A restore may have lost closings, so with `skips_lost` the
+/// numbering continues from the Unix time of the restore, in seconds. The restore's entry number is that time
+/// in microseconds.
 std::int64_t next_closing(LedgerTables& tables, const std::string& name, bool skips_lost) {
     constexpr std::int64_t entries_per_second = 1'000'000;
     std::int64_t next = 1, entry = 0;
@@ -114,7 +116,8 @@ std::int64_t next_closing(LedgerTables& tables, const std::string& name, bool sk
     return next;
 }
 
-/// Whether the till's next closing is its first, and the journal has all its money.
+/// Whether the till has never been closed and the journal has no gap for it. Only its opening cash is then
+/// unknown.
 bool lacks_only_opening(LedgerTables& tables, const Till& till) {
     bool has_gap = false;
     tables.sql("SELECT 1 FROM tills_with_gap WHERE name = ?", till.name).each([&](const auto&) {

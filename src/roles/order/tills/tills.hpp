@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The money in each till, as tables of `ledger.db` that follow from the journal.
+/// Tables in `ledger.db` that hold the money in each till. They are derived from the journal.
 /// Thread and failures: as for LedgerTables.
 
 #include <bookstore/protocol/tills.hpp>
