@@ -14,7 +14,7 @@
 namespace bookstore::roles::order {
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-inline constexpr std::uint64_t ledger_format = 15;
+inline constexpr std::uint64_t ledger_format = 16;
 
 /// Includes the format, so a value of another release counts as damaged.
 inline std::string ledger_checksum(std::string_view bytes) {

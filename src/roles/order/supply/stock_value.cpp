@@ -245,7 +245,7 @@ private:
         note_last_delivery();
         correct_value(lots, copies, former);
         causes_.add(kind_of(lot), lot.value() - invoice);
-        causes_.add_rest(&StockMovements::revalued);
+        causes_.add_rest(lot.is_bought ? &StockMovements::revalued : &StockMovements::counted);
     }
 
     /// Later sales have already removed a part of the lot's value, so the remaining copies are valued at no

@@ -16,6 +16,17 @@ std::optional<DeliveredLot> credited_delivery(LedgerTables& tables, const shop::
     return enough != all.end() ? *enough : std::ranges::max(all, {}, &DeliveredLot::copies);
 }
 
+/// The credit for `copies` of a delivery that has a price and a line total.
+std::int64_t credit_for(const DeliveredLot& delivery, std::int64_t copies) {
+    const Lot price{1, delivery.price.value_or(0)};
+    const bool is_rounded = std::abs(price.worth(delivery.copies) - delivery.value()) <= delivery.copies;
+    if (is_rounded) return delivery.rate.worth(copies);
+
+    // The total also covers free copies. The paid ones go back first, and the free ones earn no credit.
+    const std::int64_t own = std::min(copies, delivery.copies);
+    return std::min(price.worth(own), delivery.value()) + price.worth(copies - own);
+}
+
 /// Builds a line of the return slip. It uses the delivery's purchase price, or else the book's.
 SupplierReturnLine slip_line(LedgerTables& tables, const shop::Line& leaving,
                              const std::optional<DeliveredLot>& delivery) {
@@ -27,13 +38,11 @@ SupplierReturnLine slip_line(LedgerTables& tables, const shop::Line& leaving,
     line.purchase_price = delivery && delivery->price ? delivery->price : find_value(tables, line.item).price;
     if (!delivery) return line;
 
-    line.delivered_at = delivery->at;
-    if (delivery->reason != "delivery") line.reason = delivery->reason; // only an unusual reason is shown
-    // Credit a share of the line total only if it differs from price times copies by rounding alone. A total
-    // that also covers free copies would understate the credit.
-    const std::int64_t at_price = Lot{1, delivery->price.value_or(0)}.worth(delivery->copies);
-    const bool is_rounded = delivery->price && std::abs(at_price - delivery->value()) <= delivery->copies;
-    if (delivery->has_total && is_rounded) line.credit = delivery->rate.worth(line.quantity);
+    if (delivery->is_bought) { // the copies of a catalogue file have no invoice to cite
+        line.delivered_at = delivery->at;
+        if (delivery->reason != "delivery") line.reason = delivery->reason; // only an unusual reason is shown
+    }
+    if (delivery->has_total && delivery->price) line.credit = credit_for(*delivery, line.quantity);
     return line;
 }
 

@@ -201,6 +201,18 @@ TEST_CASE_METHOD(Bookkeeper, "the final import replaces the value of a trial", "
     is_worth(4, 4000);
 }
 
+TEST_CASE_METHOD(Bookkeeper, "a catalogue's copies cite no invoice, and its undoing revalues none",
+                 "[api][value]") {
+    const std::string book =
+        R"({"sku": "T-1", "title": "Trial", "topic": "sea", "cost": 2000, "purchase_price": 1000})";
+    const std::int64_t trial = import("catalogue", "[" + merged(book, R"({"stock": 4})") + "]");
+    import("catalogue", "[" + merged(book, R"({"stock": 6})") + "]", R"({"update_stock": true})");
+    post("/v1/supplier-returns", copies_of(static_cast<int>(stock().number("/rows/0/item")), 1))
+        .expect(201, R"({"credit": 1000, "lines": [{"last_delivery": null, "reason": null}]})");
+    undo(trial);
+    has_moved(R"({"counted": 6000, "sent_back": -1000})");
+}
+
 TEST_CASE_METHOD(Bookkeeper, "the stock movements explain each day's value", "[api][value]") {
     const std::int64_t note = book_note(10, 1000);
     sell(1, 4, 2000);
@@ -254,6 +266,7 @@ TEST_CASE_METHOD(Bookkeeper, "a return is credited at the price of its delivery"
         .expect(200, R"({"supplier_returns": [{"credit": 30001}], "next": null})");
     shop.staff.get("/v1/supplier-returns?limit=1001").expect(400);
     send_back(1, 2, with_free).expect(201, R"({"credit": 2320})");
+    send_back(1, 11, with_free).expect(201, R"({"credit": 11600})");
     for (int i = 0; i < 20; ++i)
         receive(1, 1, "{}").expect(200);
     CHECK(deliveries().json("/deliveries").as_array().size() == 20);
