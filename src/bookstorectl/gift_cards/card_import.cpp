@@ -61,12 +61,15 @@ awaitable<void> send_cards(Context& context, std::vector<CardOutcome>& cards,
 
 /// Throws if `added` more cards would exceed the shop's limit. The preview cannot check this, because it sees
 /// one batch at a time. Cards are numbered from 1 without gaps, so one query is enough.
-awaitable<void> require_room(Context& context, std::size_t added) {
+/// Returns the sum of all balances in the shop.
+awaitable<std::int64_t> require_room(Context& context, std::size_t added) {
     const http::Response response = co_await fetch(
         context.shop, "/v1/gift-cards?after=" + std::to_string(shop::GiftCard::count_max - added));
-    if (!parse<roles::CardPage>(response).gift_cards.empty())
+    const auto page = parse<roles::CardPage>(response);
+    if (!page.gift_cards.empty())
         throw CommandFailed("a shop has at most " + std::to_string(shop::GiftCard::count_max) +
                             " cards; nothing was imported");
+    co_return page.outstanding;
 }
 
 /// Returns the warning for the card's row, or an empty string if there is none.
@@ -83,8 +86,8 @@ std::string remark_on(const CardOutcome& card, int decimals) {
     if (const auto why = left_out.find(card.reason()); why != left_out.end())
         return "left out " + name + ": " + why->second;
     if (!card.conflicts() && !card.is(shop::import_result::updated)) return "";
-    return name + " has " + amount(card.answer.balance, decimals) + " in the shop, and " +
-           amount(card.row.balance, decimals) + " in the file" +
+    return name + (card.conflicts() ? " has " : " had ") + amount(card.answer.balance, decimals) +
+           " in the shop, and " + amount(card.row.balance, decimals) + " in the file" +
            (card.row.left_out.empty() ? "" : " (" + left_out.at(card.row.left_out) + ")") +
            (card.is(shop::card_result::used)
                 ? "; refused, because it was sold, used or held here: `gift-cards correct " +
@@ -93,8 +96,9 @@ std::string remark_on(const CardOutcome& card, int decimals) {
 }
 
 /// Prints the outcome and returns the exit status. `is_stopped` means that nothing was imported because some
-/// cards conflict with the shop's.
-int report_cards(Context& context, const std::vector<CardOutcome>& cards, int decimals, bool is_stopped) {
+/// cards conflict with the shop's. `held_before` is the sum of the shop's balances before the import.
+int report_cards(Context& context, const std::vector<CardOutcome>& cards, int decimals, bool is_stopped,
+                 std::int64_t held_before) {
     std::map<std::string, std::int64_t> counts;
     std::int64_t sum = 0, change = 0, left_out = 0;
     boost::json::array named;
@@ -138,6 +142,10 @@ int report_cards(Context& context, const std::vector<CardOutcome>& cards, int de
     if (!context.json() && context.options.has("update"))
         context.out << (dry_run ? "would update " : "updated ") << counts["updated"] << " by "
                     << amount(change, decimals) << " in all; " << differing << " were refused\n";
+    if (!context.json() && !is_stopped && held_before > 0)
+        context.out << "all cards in the shop, also those that the file lacks, "
+                    << (dry_run ? "would hold " : "now hold ") << amount(held_before + sum + change, decimals)
+                    << "\n";
     if (is_stopped)
         context.err << "bookstorectl: nothing was changed, because balances differ (" << differing
                     << "); --update takes the file's, except for cards that were used here\n";
@@ -177,13 +185,13 @@ awaitable<int> import_cards(Context& context, std::string file) {
     co_await send_cards(context, cards, [](const CardOutcome& card) { return !card.row.code.empty(); }, true);
     const auto added = std::ranges::count_if(
         cards, [](const CardOutcome& card) { return card.is(shop::import_result::added); });
-    co_await require_room(context, static_cast<std::size_t>(added));
+    const std::int64_t held_before = co_await require_room(context, static_cast<std::size_t>(added));
 
     const bool is_stopped =
         !context.options.has("update") && std::ranges::any_of(cards, &CardOutcome::conflicts);
     if (!is_stopped && !context.options.has("dry-run"))
         co_await send_cards(context, cards, [](const CardOutcome& card) { return card.changes(); }, false);
-    co_return report_cards(context, cards, options.decimals, is_stopped);
+    co_return report_cards(context, cards, options.decimals, is_stopped, held_before);
 }
 
 } // namespace bookstore::ctl

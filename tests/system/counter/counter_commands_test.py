@@ -125,7 +125,8 @@ class CounterCommands(unittest.TestCase):
         self.assertNotIn('FORMER', told)
         self.assertEqual(78200, outstanding())
         for _ in range(2):
-            self.assertRegex(self.ctl('gift-cards import - --update', final, status=1), 'MER4 .*refused')
+            self.assertRegex(self.ctl('gift-cards import - --update', final, status=1),
+                             '(?s)(?=.*MER4 [^\n]*refused)(?=.*now hold 659.00)')
             self.assertEqual(60000 + 2000 + 3200 + 700, outstanding())
         self.follow(('audit', 'clean'))
 
