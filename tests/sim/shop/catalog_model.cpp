@@ -301,7 +301,8 @@ Prediction predict_quantities(const BookSet& books, const json::object& body) {
         const json::object& row = value.as_object();
         json::object book = *books.at(id_in(row));
         const std::int64_t copies = number_in(row, "stock");
-        const std::int64_t held = body.contains("take_from_orders") ? count_in(book, "reserved") : held_in(book);
+        const std::int64_t held =
+            body.contains("take_from_orders") ? count_in(book, "reserved") : held_in(book);
         // During a shortfall, a count of the copies that are known to be there takes none from anybody.
         const std::int64_t on_shelf = held_in(book) + number_in(book, "stock");
         if (const std::size_t rows = body.at("books").as_array().size();

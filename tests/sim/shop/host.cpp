@@ -73,7 +73,9 @@ roles::GroupDisk HostDisk::open(const std::string& group, std::span<const base::
 }
 
 void HostDisk::erase(const std::string& group, roles::GroupDisk disk) {
-    { const roles::GroupDisk closed = std::move(disk); }
+    {
+        const roles::GroupDisk closed = std::move(disk);
+    }
     files_.erase(group);
 }
 
