@@ -31,8 +31,15 @@ type Delivery = BookDeliveries['deliveries'][number];
 const usual_delivery = (deliveries: Delivery[], copies: number): Delivery =>
     deliveries.find(one => one.price && one.copies >= copies) ?? deliveries.reduce((largest, one) => one.copies > largest.copies ? one : largest);
 
-const delivery_text = ({day, copies, price: paid, reason}: Delivery): string =>
-    [day_text(day), paid === undefined ? t.copies(copies, count_text(copies)) : `${count_text(copies)} × ${price(paid)}`, reason !== 'delivery' && reason].filter(Boolean).join(' · ');
+/** A delivery with free copies shows its total, because its copies do not all have the price. */
+function cost_text({copies, price: paid, total}: Delivery): string {
+    if (paid === undefined) return t.copies(copies, count_text(copies));
+    const has_free_copies = total !== undefined && paid * copies - total > copies;
+    return has_free_copies ? `${t.copies(copies, count_text(copies))} · ${price(total)}` : `${count_text(copies)} × ${price(paid)}`;
+}
+
+const delivery_text = (delivery: Delivery): string =>
+    [day_text(delivery.day), cost_text(delivery), delivery.reason !== 'delivery' && delivery.reason].filter(Boolean).join(' · ');
 
 function DeliveryChoice({line, book}: {line: Line; book: Book}): JSX.Element | null {
     const {deliveries = []} = useRowDetails<BookDeliveries>(`v1/books/${book.id}/deliveries`, book.version) ?? {}, id = useId();

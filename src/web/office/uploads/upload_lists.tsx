@@ -5,19 +5,19 @@ import type {Book, Import, JournalEntry, Problem} from '../../common/api';
 import {edition_label, full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
-import {locale, price} from '../../common/settings';
+import {price} from '../../common/settings';
 import type {Answers, Purpose} from './book_file';
 import {shown_value} from '../base/fields';
 import {count_text} from '../base/numbers';
 import {Explained, Paged} from '../base/parts';
 import {make_unstored, staff_request} from '../base/session';
+import {time_text} from '../base/shop';
 import {t} from '../base/texts';
 import {has_terms} from '../stock/invoice';
 import {useRowDetails} from '../stock/purchase';
 import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, purchase_text, revise} from './upload';
 import {LeaveOut} from './upload_remarks';
 
-export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
 
 export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (
@@ -98,7 +98,7 @@ function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; 
                     {stock ? line > 0 && <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
                 </td>
                 {stock && <td class="amount">{booked !== undefined && `${count_text(booked)} → `}{count_text(book.stock ?? 0)}</td>}
-                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(on_sale(after))}</strong></>}</td>}
+                {stock && <td class="amount">{result === 'same' || booked === book.stock ? t.counts.same : <>{count_text(before)} → <strong>{count_text(on_sale(after))}</strong></>}</td>}
             </tr>
         );
     });
@@ -131,7 +131,7 @@ const named_deliveries_max = 20;
 
 function CorrectedDelivery({delivery: {id, at, by, undone}, is_named}: {delivery: Import; is_named: boolean}) {
     const name = useName(is_named ? id : undefined);
-    return <option value={id}>{[t.imports.corrects(times.format(new Date(at))), name, by, undone && t.imports.undo_entry].filter(Boolean).join(' · ')}</option>;
+    return <option value={id}>{[t.imports.corrects(time_text(at)), name, by, undone && t.imports.undo_entry].filter(Boolean).join(' · ')}</option>;
 }
 
 /** Asks whether the note corrects an earlier delivery. */
@@ -190,7 +190,7 @@ export function EarlierImports() {
     const {value} = useAnswer<{imports: Import[]}>('v1/imports', staff_request);
     const draw = (one: Import) => (
         <tr key={one.id}>
-            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<ImportName {...one} /><p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
+            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {time_text(one.at)}{one.by && ` · ${one.by}`}<ImportName {...one} /><p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
             <td><Undo id={one.id} known={one} /></td>
         </tr>
     );

@@ -9,9 +9,10 @@ import {Answers, Column, Contents, Header, Purpose, Unreadable, empty_fields, fi
 import {FieldName, field_names, label_of, parse_field, shown_value} from '../base/fields';
 import {count_text} from '../base/numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from '../base/parts';
+import {time_text} from '../base/shop';
 import {t} from '../base/texts';
 import {Preview, Refused, Row, Step, examine, file_bytes_max, invoice, name_of, revise, rows_to_save, save_upload, upload} from './upload';
-import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
+import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
 import {PutAside, ShortBooks} from '../base/waiting';
 import {InvoiceTotal, SupplierField, useSupply} from '../stock/purchase';
@@ -263,7 +264,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
             {lists_quantities(purpose) && !preview.correction && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
             <InvoiceTotal totals={preview.totals ?? []} />
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
-            {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
+            {same_delivery && <Notice kind="warn">{t.imports.same_delivery(time_text(same_delivery.at))}</Notice>}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={on => setAgreed(on ? preview : undefined)} />}
             <div class="buttons confirm">
                 <span class="soft">{rows.length > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>

@@ -89,6 +89,23 @@ TEST_CASE("a cancelled order says what went back, and where", "[api][amounts]") 
         {"method": "gift_card", "last4": "ARD1", "amount": 1000}, {"method": "stripe", "amount": 1260}]})");
 }
 
+TEST_CASE("mails say when an undoing changes a gift card, and how to get store credit", "[api][amounts]") {
+    Reader at;
+    at.place(merged(counter::book_and_map, at.card_of(1000)));
+    at.mails();
+    at.post("cancellation").expect(200);
+    CHECK_THAT(at.mails(), Contains("Credited to the gift card") && !Contains("ask us for it"));
+    at.post("undo").expect(200);
+    CHECK_THAT(at.mails(), Contains("also reversed that on the gift card …ARD1"));
+
+    at.place(counter::book_and_map);
+    at.post("payment").expect(200);
+    at.post("shipment").expect(200);
+    at.mails();
+    at.post("returns", R"({"refund": 500, "method": "gift_card", "code": "STORE-CREDIT-CARD2"})").expect(201);
+    CHECK_THAT(at.mails(), Contains("Credited to the gift card …ARD2") && Contains("ask us for it"));
+}
+
 TEST_CASE("a statement deducts credits, and names credit notes and part payments", "[api][amounts]") {
     Reader at;
     const std::string school = R"({"delivery": "pickup", "due_days": 30})";
