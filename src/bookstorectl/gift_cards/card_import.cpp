@@ -73,7 +73,7 @@ awaitable<std::int64_t> require_room(Context& context, std::size_t added) {
 }
 
 /// Returns the warning for the card's row, or an empty string if there is none.
-std::string remark_on(const CardOutcome& card, int decimals) {
+std::string remark_on(const CardOutcome& card, int decimals, bool dry_run) {
     static const std::map<std::string_view, std::string> left_out{
         {"disabled", "it is not active"},
         {"expired", "it has expired"},
@@ -86,7 +86,7 @@ std::string remark_on(const CardOutcome& card, int decimals) {
     if (const auto why = left_out.find(card.reason()); why != left_out.end())
         return "left out " + name + ": " + why->second;
     if (!card.conflicts() && !card.is(shop::import_result::updated)) return "";
-    return name + (card.conflicts() ? " has " : " had ") + amount(card.answer.balance, decimals) +
+    return name + (card.conflicts() || dry_run ? " has " : " had ") + amount(card.answer.balance, decimals) +
            " in the shop, and " + amount(card.row.balance, decimals) + " in the file" +
            (card.row.left_out.empty() ? "" : " (" + left_out.at(card.row.left_out) + ")") +
            (card.is(shop::card_result::used)
@@ -99,6 +99,7 @@ std::string remark_on(const CardOutcome& card, int decimals) {
 /// cards conflict with the shop's. `held_before` is the sum of the shop's balances before the import.
 int report_cards(Context& context, const std::vector<CardOutcome>& cards, int decimals, bool is_stopped,
                  std::int64_t held_before) {
+    const bool dry_run = context.options.has("dry-run");
     std::map<std::string, std::int64_t> counts;
     std::int64_t sum = 0, change = 0, left_out = 0;
     boost::json::array named;
@@ -106,7 +107,7 @@ int report_cards(Context& context, const std::vector<CardOutcome>& cards, int de
         const std::int64_t count = ++counts[card.reason()];
         if (card.changes())
             (card.is(shop::import_result::added) ? sum : change) += card.row.balance - card.answer.balance;
-        const std::string remark = remark_on(card, decimals);
+        const std::string remark = remark_on(card, decimals, dry_run);
         if (remark.starts_with("left out")) ++left_out;
         if (remark.empty() || count > named_cards_max + 1) continue;
         if (count > named_cards_max) {
@@ -122,7 +123,6 @@ int report_cards(Context& context, const std::vector<CardOutcome>& cards, int de
                                             {"former_balance", card.answer.balance}});
     }
     if (is_stopped) counts["added"] = sum = 0;
-    const bool dry_run = context.options.has("dry-run");
     const std::int64_t differing = counts["differs"] + counts["used"];
     if (context.json())
         context.print_json({{"added", counts["added"]},
@@ -133,6 +133,7 @@ int report_cards(Context& context, const std::vector<CardOutcome>& cards, int de
                             {"differing", differing},
                             {"empty", counts["empty"]},
                             {"left_out", left_out},
+                            {"outstanding", held_before + sum + change},
                             {"dry_run", dry_run},
                             {"rows", named}});
     else if (!is_stopped)
@@ -143,7 +144,7 @@ int report_cards(Context& context, const std::vector<CardOutcome>& cards, int de
         context.out << (dry_run ? "would update " : "updated ") << counts["updated"] << " by "
                     << amount(change, decimals) << " in all; " << differing << " were refused\n";
     if (!context.json() && !is_stopped && held_before > 0)
-        context.out << "all cards in the shop, also those that the file lacks, "
+        context.out << "all cards in the shop, including those not in the file, "
                     << (dry_run ? "would hold " : "now hold ") << amount(held_before + sum + change, decimals)
                     << "\n";
     if (is_stopped)
