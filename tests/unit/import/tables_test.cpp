@@ -212,7 +212,7 @@ TEST_CASE("WooCommerce's French export follows the same rules", "[import]") {
     CHECK(read.lines[0] == ",Emma,Romans,9.00,2,true,,,Jane Austen,,,,,");
     CHECK_FALSE(read.books[1].listed);
     CHECK(read.books[2].untracked);
-    CHECK_THAT(read.notes, Contains("was not shipped"));
+    CHECK_THAT(read.notes, Contains("needs no shipping"));
 }
 
 TEST_CASE("Shopify's markets, lists of barcodes and goods without shipping are noticed", "[import]") {
@@ -226,7 +226,7 @@ TEST_CASE("Shopify's markets, lists of barcodes and goods without shipping are n
     CHECK(read.books[0].isbn == "9780141439587");
     CHECK_FALSE(read.books[0].counter_only);
     CHECK(read.books[1].counter_only);
-    CHECK_THAT(read.notes, Contains("was not shipped"));
+    CHECK_THAT(read.notes, Contains("needs no shipping"));
     CHECK_THAT(read.problems.at(0), Contains("line 4") && Contains("Price / International"));
 }
 

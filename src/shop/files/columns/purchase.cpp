@@ -370,7 +370,7 @@ void Columns::take_purchase_prices(const Sample& rows, const CatalogFileOptions&
     for (const Column& column : all) {
         Column amount = column;
         amount.field = is_delivery ? amount_field(column, *this, options) : "";
-        // A packing slip may print 0 for every price.
+        // Skip a column of zeros: a packing slip may print 0 for every price.
         if (!amount.field.empty() && amounts.size() < amounts_max &&
             (has_numbers(column, rows) || !has_mostly(rows, column.index, [](auto) { return true; })))
             amounts.push_back(std::move(amount));

@@ -134,7 +134,7 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
     if (columns_.system == "Square") set_cell(book, "topic", std::string(without_token(book.text("topic"))));
     if (!book.has("price") && options_.columns.contains("price") &&
         has_any_part(key_of(options_.columns.at("price")),
-                     "sale angebot")) // the user has chosen the sale price
+                     "sale angebot promo")) // the user has chosen the sale price
         for (Column column : columns_.all) {
             column.look_up(columns_.system);
             if (column.field == "price" && column.index < row.cells.size())
@@ -245,7 +245,8 @@ bool RowMapper::follow_effects(RawBook& book) {
                               " further copies; --defaults=orderable=N changes that");
         book.put("orderable", {std::to_string(backorders_max)});
     }
-    if (book.has("digital")) note("digital", "the product was not shipped, and the shop delivers no files");
+    if (book.has("digital"))
+        note("digital", "the product is digital or needs no shipping, and the shop delivers no files");
     if (book.has("one-per-order")) note("one-per-order", "the limit of one copy for each order is not taken");
     if (book.has("other-tax") && is_listed)
         note("other-tax",
