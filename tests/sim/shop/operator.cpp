@@ -202,7 +202,7 @@ void Simulation::restore_when_orders_are_stored(const GroupFiles& catalog) {
         replica_checker_.on_recovery(role, files.log.content.vote.term);
     }
     seen_.catalog_recovered = schedule_.now().time_since_epoch().count();
-    was_restored_ = true;
+    has_restored_backup_ = true;
 }
 
 } // namespace bookstore::shopsim

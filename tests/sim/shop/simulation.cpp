@@ -222,7 +222,7 @@ Stats Simulation::run() {
         replica_checker_.check(seen_);
         stats = {.upgraded = scenario_.upgrade.has_value(),
                  .recovered = seen_.catalog_recovered || seen_.orders_recovered,
-                 .restored = was_restored_,
+                 .restored = has_restored_backup_,
                  .gaps = seen_.may_have_gap() && replica_checker_.was_restored()};
         if (stats.gaps == 0) {
             check_sales(replica_checker_.entries(), seen_, scenario_.upgrade.has_value());
@@ -269,7 +269,7 @@ Stats Simulation::run() {
                      .upgraded = scenario_.upgrade.has_value(),
                      .upgraded_among_faults = upgraded_among_faults,
                      .recovered = seen_.catalog_recovered || seen_.orders_recovered,
-                     .restored = was_restored_,
+                     .restored = has_restored_backup_,
                      .gaps = scenario_.short_retention && replica_checker_.was_restored()};
 }
 

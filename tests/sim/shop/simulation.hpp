@@ -265,7 +265,7 @@ private:
     std::optional<std::string> failure_;
     bool clients_stopped_ = false;
     bool faults_ended_ = false;
-    bool was_restored_ = false;
+    bool has_restored_backup_ = false;
     std::size_t clients_running_ = 0;
     HostClock clients_clock_{{}, 0};
     base::WallTime opened_at_ = clients_clock_.wall(schedule_.now());
