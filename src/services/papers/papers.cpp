@@ -372,6 +372,9 @@ void Printer::add_supplier_return(const Shop& settings, const roles::SupplierRet
         shown["reason"] = line.reason; // set even if empty, or the template would show the return's reason
         shown["has_price"] = line.purchase_price.has_value();
         shown["amount"] = line.credit.value_or(line.quantity * line.purchase_price.value_or(0));
+        // Rounding explains at most one cent for each copy.
+        const std::int64_t at_price = line.quantity * line.purchase_price.value_or(0);
+        shown["has_free_copies"] = at_price - line.credit.value_or(at_price) > line.quantity;
         copies += line.quantity;
     }
     values["count"] = copies;
@@ -466,6 +469,9 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     values["refund_follows"] = order.by_totals && !order.lapsed;
     values["offers_withdrawal"] = settings.offers_withdrawal();
     if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
+    // Only a card's first movement has the hash of its code.
+    const auto is_new = [](const shop::CardMovement& card) { return !card.hash.empty(); };
+    values["has_new_card"] = entry.gift_cards && std::ranges::any_of(entry.gift_cards->movements, is_new);
     values["has_further_refunds"] = order.refunded > entry.refund;
     if (entry.type == shop::entry_type::refund_undone ||
         takes_payment_back) { // both use the text of order.undone

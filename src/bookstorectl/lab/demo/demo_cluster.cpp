@@ -370,7 +370,7 @@ awaitable<void> Cluster::wait_until_open() {
         processes.push_back(
             {std::string(to_string(views_[process].role)), views_[process].id, address(process)});
     while (!context_.interruption.happened()) {
-        // Wait only until the shop can sell. It may never be whole, because the user can already inject
+        // Wait until the shop can sell, not until every process serves: the user may already be injecting
         // faults.
         const findings::Facts facts = co_await ask_processes(context_, processes, base::seconds(1));
         if (findings::find_missing_without(facts, {}).empty()) break;

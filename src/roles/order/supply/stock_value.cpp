@@ -235,7 +235,7 @@ private:
 
     /// Adds `copies`, which may be negative, to the first of `lots`, and sets its rate. The whole change in
     /// the lot's cost is booked as the lot's kind of movement. The share of copies that have already left the
-    /// shop is then offset as `revalued`.
+    /// shop is then offset as `revalued`, or as `counted` if the lot was not bought.
     void correct(std::span<DeliveredLot> lots, std::int64_t copies, Lot rate) {
         DeliveredLot& lot = lots.front();
         const std::int64_t invoice = lot.value();

@@ -19,10 +19,10 @@ std::optional<DeliveredLot> credited_delivery(LedgerTables& tables, const shop::
 /// The credit for `copies` of a delivery that has a price and a line total.
 std::int64_t credit_for(const DeliveredLot& delivery, std::int64_t copies) {
     const Lot price{1, delivery.price.value_or(0)};
-    const bool is_rounded = std::abs(price.worth(delivery.copies) - delivery.value()) <= delivery.copies;
-    if (is_rounded) return delivery.rate.worth(copies);
+    const bool has_free_copies = price.worth(delivery.copies) - delivery.value() > delivery.copies;
+    if (!has_free_copies) return delivery.rate.worth(copies);
 
-    // The total also covers free copies. The paid ones go back first, and the free ones earn no credit.
+    // The paid copies go back first, and the free ones earn no credit.
     const std::int64_t own = std::min(copies, delivery.copies);
     return std::min(price.worth(own), delivery.value()) + price.worth(copies - own);
 }

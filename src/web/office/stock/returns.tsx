@@ -31,11 +31,11 @@ type Delivery = BookDeliveries['deliveries'][number];
 const usual_delivery = (deliveries: Delivery[], copies: number): Delivery =>
     deliveries.find(one => one.price && one.copies >= copies) ?? deliveries.reduce((largest, one) => one.copies > largest.copies ? one : largest);
 
-/** A delivery with free copies shows its total, because its copies do not all have the price. */
+/** A delivery shows its total if its copies do not all have the price, as when some were free. */
 function cost_text({copies, price: paid, total}: Delivery): string {
     if (paid === undefined) return t.copies(copies, count_text(copies));
-    const has_free_copies = total !== undefined && paid * copies - total > copies;
-    return has_free_copies ? `${t.copies(copies, count_text(copies))} · ${price(total)}` : `${count_text(copies)} × ${price(paid)}`;
+    const is_mixed = total !== undefined && Math.abs(paid * copies - total) > copies;
+    return is_mixed ? `${t.copies(copies, count_text(copies))} · ${price(total)}` : `${count_text(copies)} × ${price(paid)}`;
 }
 
 const delivery_text = (delivery: Delivery): string =>

@@ -96,7 +96,7 @@ TEST_CASE("mails say when an undoing changes a gift card, and how to get store c
     at.post("cancellation").expect(200);
     CHECK_THAT(at.mails(), Contains("Credited to the gift card") && !Contains("ask us for it"));
     at.post("undo").expect(200);
-    CHECK_THAT(at.mails(), Contains("also reversed that on the gift card …ARD1"));
+    CHECK_THAT(at.mails(), Contains("taken that amount off the card again"));
 
     at.place(counter::book_and_map);
     at.post("payment").expect(200);
@@ -104,6 +104,8 @@ TEST_CASE("mails say when an undoing changes a gift card, and how to get store c
     at.mails();
     at.post("returns", R"({"refund": 500, "method": "gift_card", "code": "STORE-CREDIT-CARD2"})").expect(201);
     CHECK_THAT(at.mails(), Contains("Credited to the gift card …ARD2") && Contains("ask us for it"));
+    at.post("returns", R"({"refund": 100, "method": "gift_card", "code": "STORE-CREDIT-CARD2"})").expect(201);
+    CHECK_THAT(at.mails(), Contains("Credited to the gift card …ARD2") && !Contains("ask us for it"));
 }
 
 TEST_CASE("a statement deducts credits, and names credit notes and part payments", "[api][amounts]") {

@@ -266,7 +266,9 @@ TEST_CASE_METHOD(Bookkeeper, "a return is credited at the price of its delivery"
         .expect(200, R"({"supplier_returns": [{"credit": 30001}], "next": null})");
     shop.staff.get("/v1/supplier-returns?limit=1001").expect(400);
     send_back(1, 2, with_free).expect(201, R"({"credit": 2320})");
-    send_back(1, 11, with_free).expect(201, R"({"credit": 11600})");
+    const Answer all = send_back(1, 11, with_free).expect(201, R"({"credit": 11600})");
+    CHECK_THAT(shop.staff.get(filled("/v1/supplier-returns/$/slip", all.number("/number"))).response.body,
+               Catch::Contains("Free copies earn no credit"));
     for (int i = 0; i < 20; ++i)
         receive(1, 1, "{}").expect(200);
     CHECK(deliveries().json("/deliveries").as_array().size() == 20);
