@@ -98,7 +98,7 @@ TEST_CASE("mails say when an undoing changes a gift card, and how to get store c
     at.post("undo").expect(200);
     CHECK_THAT(at.mails(), Contains("taken that amount off the card again"));
 
-    at.place(counter::book_and_map);
+    at.place(copies_of(1, 1));
     at.post("payment").expect(200);
     at.post("shipment").expect(200);
     at.mails();

@@ -207,7 +207,8 @@ TEST_CASE_METHOD(Bookkeeper, "a catalogue's copies cite no invoice, and its undo
         R"({"sku": "T-1", "title": "Trial", "topic": "sea", "cost": 2000, "purchase_price": 1000})";
     const std::int64_t trial = import("catalogue", "[" + merged(book, R"({"stock": 4})") + "]");
     import("catalogue", "[" + merged(book, R"({"stock": 6})") + "]", R"({"update_stock": true})");
-    post("/v1/supplier-returns", copies_of(static_cast<int>(stock().number("/rows/0/item")), 1))
+    const auto item = static_cast<int>(stock("topic=sea").number("/rows/0/item"));
+    post("/v1/supplier-returns", copies_of(item, 1))
         .expect(201, R"({"credit": 1000, "lines": [{"last_delivery": null, "reason": null}]})");
     undo(trial);
     has_moved(R"({"counted": 6000, "sent_back": -1000})");
