@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(bookstored VERSION 0.6.0 LANGUAGES CXX
+project(bookstored VERSION 0.7.0 LANGUAGES CXX
         DESCRIPTION "The replicated stock and order service of a bookshop")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
