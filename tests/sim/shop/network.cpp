@@ -57,9 +57,9 @@ void Stream::deliver_due(unsigned from_end) {
         const bool fits = next.bytes <= small_mtu_bytes ||
                           !network_.small_mtus_.contains({hosts_[from_end], hosts_[to_end]});
         if (!passes || !fits || !network_.hosts_[hosts_[to_end]].power) {
-            // The kernel stops retransmitting for a closed socket.
-            if (!open_[from_end] && next.sent + network_.scenario_.dead_time <= now)
-                return direction.in_transit.clear();
+            // The kernel stops retransmitting for a closed socket: at once if it never got connected.
+            const bool gives_up = !accepted_ || next.sent + network_.scenario_.dead_time <= now;
+            if (!open_[from_end] && gives_up) return direction.in_transit.clear();
             return deliver_at(from_end, now + retransmission_interval);
         }
         if (network_.passes(hosts_[to_end], hosts_[from_end]))
