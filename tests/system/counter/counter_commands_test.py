@@ -125,9 +125,9 @@ class CounterCommands(unittest.TestCase):
         self.assertNotIn('FORMER', told)
         self.assertEqual(78200, outstanding())
         for _ in range(2):
-            self.assertRegex(self.ctl('gift-cards import - --update', final, status=1),
-                             '(?s)(?=.*MER4 [^\n]*refused)(?=.*now hold 659.00)')
+            self.assertRegex(self.ctl('gift-cards import - --update', final, status=1), 'MER4 .*refused')
             self.assertEqual(60000 + 2000 + 3200 + 700, outstanding())
+        self.assertIn('not in the file, now hold 659.00', self.ctl('gift-cards import -', cards()))
         self.follow(('audit', 'clean'))
 
         told = self.ctl('gift-cards import - --columns=balance=Amount', cards().replace(',1.00,1', ',2.00,1'), status=1)
