@@ -15,6 +15,7 @@ constexpr sim::DurationRange stripe_failure_time{milliseconds(1), milliseconds(1
 constexpr sim::DurationRange stripe_lateness{milliseconds(100), milliseconds(3'000)};
 constexpr sim::DurationRange refund_failure_time{milliseconds(200), milliseconds(3'000)};
 constexpr sim::DurationRange event_retry_pause{milliseconds(200), milliseconds(1'500)};
+constexpr int quick_event_retries = 10;
 constexpr base::Duration mail_connect_time = base::seconds(10);
 
 Reply stripe_error(int status) {
@@ -171,19 +172,21 @@ void SimStripe::note_changes() {
     }
 }
 
-/// Like Stripe, it tries again until the answer is 200.
-void SimStripe::deliver(const std::string& event, base::Duration delay) {
+/// Like Stripe, it tries again until the answer is 200, and waits longer after many failures.
+void SimStripe::deliver(const std::string& event, base::Duration delay, int failures) {
     ++pending_;
-    schedule_.after(delay, [this, event] {
+    schedule_.after(delay, [this, event, failures] {
         http::Request request;
         request.verb = http::Verb::post;
         request.path = "/v1/stripe/events";
         request.headers = {{"Content-Type", "application/json"},
                            {"Stripe-Signature", stand_in_.signature(event, now())}};
         request.body = event;
-        hooks_.post(std::move(request), [this, event](int status) {
+        hooks_.post(std::move(request), [this, event, failures](int status) {
             --pending_;
-            if (status != 200) deliver(event, sim::random_duration(random_, event_retry_pause));
+            if (status == 200) return;
+            const int back_off = failures < quick_event_retries ? 1 : 8;
+            deliver(event, back_off * sim::random_duration(random_, event_retry_pause), failures + 1);
         });
     });
 }

@@ -61,7 +61,7 @@ private:
     void execute(const outside::HttpCall& call, const std::function<void(outside::Reply)>& answer);
     /// Follows each action at the stand-in.
     void note_changes();
-    void deliver(const std::string& event, base::Duration delay);
+    void deliver(const std::string& event, base::Duration delay, int failures = 0);
     void settle_later(const std::string& session);
     void fail_refund_later(const std::string& session, const std::string& refund);
     void act_after(base::Duration delay, std::function<void()> action);
