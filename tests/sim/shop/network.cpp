@@ -57,9 +57,9 @@ void Stream::deliver_due(unsigned from_end) {
         const bool fits = next.bytes <= small_mtu_bytes ||
                           !network_.small_mtus_.contains({hosts_[from_end], hosts_[to_end]});
         if (!passes || !fits || !network_.hosts_[hosts_[to_end]].power) {
-            // The kernel stops retransmitting for a closed socket: at once if it never got connected.
-            const bool gives_up = !accepted_ || next.sent + network_.scenario_.dead_time <= now;
-            if (!open_[from_end] && gives_up) return direction.in_transit.clear();
+            // The kernel stops retransmitting for a closed socket.
+            if (!open_[from_end] && next.sent + network_.scenario_.dead_time <= now)
+                return direction.in_transit.clear();
             return deliver_at(from_end, now + retransmission_interval);
         }
         if (network_.passes(hosts_[to_end], hosts_[from_end]))
@@ -146,7 +146,15 @@ HostId Network::add_host() {
 
 void Network::set_process(HostId host, std::shared_ptr<NetworkPeer> process) {
     hosts_[host].process = std::move(process);
-    if (hosts_[host].process) return;
+    if (hosts_[host].process) {
+        // TCP's handshake needs both ends, so a new process gets nothing from a socket that is closed
+        // already.
+        for (const auto& weak : streams_)
+            if (const auto stream = weak.lock(); stream && stream->hosts_[1] == host && !stream->open_[0])
+                stream->directions_[0].in_transit.clear();
+        return;
+    }
+
     // The kernel closes the streams of a dead process, unless the power is gone.
     std::erase_if(streams_, [](const auto& stream) { return stream.expired(); });
     for (const auto& weak : std::vector(streams_)) {
