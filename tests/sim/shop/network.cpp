@@ -146,15 +146,7 @@ HostId Network::add_host() {
 
 void Network::set_process(HostId host, std::shared_ptr<NetworkPeer> process) {
     hosts_[host].process = std::move(process);
-    if (hosts_[host].process) {
-        // TCP's handshake needs both ends, so a new process gets nothing from a socket that is closed
-        // already.
-        for (const auto& weak : streams_)
-            if (const auto stream = weak.lock(); stream && stream->hosts_[1] == host && !stream->open_[0])
-                stream->directions_[0].in_transit.clear();
-        return;
-    }
-
+    if (hosts_[host].process) return;
     // The kernel closes the streams of a dead process, unless the power is gone.
     std::erase_if(streams_, [](const auto& stream) { return stream.expired(); });
     for (const auto& weak : std::vector(streams_)) {
@@ -172,6 +164,13 @@ std::shared_ptr<Stream> Network::connect(const std::shared_ptr<NetworkPeer>& ope
         std::erase_if(streams_, [](const auto& known) { return known.expired(); });
     streams_.push_back(stream);
     return stream;
+}
+
+void Network::drop_messages_of(HostId host) {
+    for (const auto& weak : streams_)
+        if (const auto stream = weak.lock())
+            for (const unsigned end : {0U, 1U})
+                if (stream->hosts_[end] == host) stream->directions_[end].in_transit.clear();
 }
 
 void Network::reset_streams_of(HostId host) {

@@ -125,6 +125,8 @@ public:
     /// Links are one-way.
     void cut(HostId from, HostId to) { cuts_.insert({from, to}); }
     void mend(HostId from, HostId to) { cuts_.erase({from, to}); }
+    /// Forgets the messages that `host` has sent and that have not arrived. Its process must have ended.
+    void drop_messages_of(HostId host);
     void set_extra_delay(HostId from, HostId to, base::Duration delay) { extra_delays_[{from, to}] = delay; }
     void add_lag(HostId from, HostId to, const Lag& lag) { lags_.insert({{from, to}, lag}); }
     /// The link loses every message that needs a full packet.

@@ -129,6 +129,7 @@ void Simulation::recover(Role role, Host& survivor) {
     for (const auto& host : hosts_) {
         if (!host->disk.files().contains(group)) continue;
         crash(*host, false);
+        network_.drop_messages_of(host->id()); // an operator takes longer than TCP repeats them
         network_.mend(host->id(), survivor.id());
         network_.mend(survivor.id(), host->id());
         if (host.get() != &survivor) host->disk.files().at(group) = {};
@@ -189,6 +190,7 @@ void Simulation::restore_when_orders_are_stored(const GroupFiles& catalog) {
     const std::map<Role, GroupFiles> backup{{Role::catalog, catalog}, {Role::order, orders}};
     for (const auto& host : hosts_) {
         crash(*host, false);
+        network_.drop_messages_of(host->id());
         for (auto& [group, files] : host->disk.files())
             files = {};
     }
