@@ -59,7 +59,7 @@ class Upgrade(unittest.TestCase):
         self.assertIn('clean', on(1, 'bookstorectl audit --wait=60'))
 
     def test_hosts_without_tls_are_upgraded_under_load_and_stay_without(self):
-        self.open_the_shop(INIT)
+        self.open_the_shop(f'{INIT} --no-tls')
         self.assertEqual(0, subprocess.run([HOSTS.with_name('drill'), 'upgrade'], check=False).returncode)
         self.assert_works()
         self.assertRegex(on(1, 'bookstorectl doctor', None), 'hint +certificates .* plain text')
@@ -80,25 +80,28 @@ class Upgrade(unittest.TestCase):
         on(3, 'systemctl restart bookstored.target')
         self.assert_works()
 
-    def test_a_public_host_gives_nothing_away_afterwards_and_waits_for_lost_data(self):
+    def test_a_public_host_gives_nothing_away_and_waits_for_lost_data(self):
         newer = self.enterContext(tempfile.TemporaryDirectory())
         guide.boot(newer, 1, ['caddy'])
         self.addCleanup(run, HOSTS, 'down')
         guide.install(self.released, [1])
         run(HOSTS, 'copy', newer, 1, '/root/newer')
         # Caddy asks no authority for a name below localhost.
-        run_all(printed_by('bookstorectl init --domain=shop.localhost shop-1'))
+        commands = printed_by('bookstorectl init --domain=shop.localhost shop-1')
+        # Configurations from before 0.6.0 have neither the permit nor a checkout.
+        on(1, "sed -i '/^new-shop-needs-permit/d; /^delivery/d' bookstore/shop-1/bookstored.conf")
+        run_all(commands)
         buy = "curl -s -o /dev/null -w '%{http_code}' '127.0.0.1:8080/buy?item=1'"
-        wait_until(lambda: on(1, buy, None) == '200', "a stranger's purchase")
+        wait_until(lambda: on(1, buy, None) == '403', "the refusal of a stranger's purchase")
         self.upgrade()
         self.assertEqual('403', on(1, buy))
 
         on(1, 'systemctl stop bookstored.target && rm -r /var/lib/bookstored/* && systemctl start bookstored.target')
-        wait_until(lambda: 'no permit' in on(1, 'curl -s shop-1:3211/readyz', None), 'the refusal')
+        wait_until(lambda: 'no permit' in on(1, 'curl -s --cacert /etc/bookstored/ca.pem https://shop-1:3211/readyz', None), 'the refusal')
 
     def test_a_shop_below_the_floor_stops_for_its_upgrade_which_is_interrupted(self):
-        self.open_the_shop(f"{INIT} && printf '[consensus]\\nfeature-level-max = 12\\n' | tee -a bookstore/*/*.conf >/dev/null && :")
-        self.assertEqual([12, 12], feature_levels())
+        self.open_the_shop(f"{INIT} && printf '[consensus]\\nfeature-level-max = 13\\n' | tee -a bookstore/*/*.conf >/dev/null && :")
+        self.assertEqual([13, 13], feature_levels())
         for host in ALL:
             on(host, f'sed -i /feature-level-max/d {CONFIG}')
         on(2, "printf '#!/bin/sh\\nexit 1\\n' >/var/lib/dpkg/info/bookstorectl.postrm; chmod +x /var/lib/dpkg/info/bookstorectl.postrm")
