@@ -234,8 +234,8 @@ class Life(DomainTest):
         restore, audit = map(as_admin, blocks_of('Restore'))
         with self.step('all hosts are lost, and restored'):
             cut = time.monotonic()
-            for host in (1, 2, spare):
-                run(HOSTS, 'cut', host, check=True)
+            with ThreadPoolExecutor() as pool:      # all at once, or two hosts would go on selling
+                list(pool.map(lambda host: run(HOSTS, 'cut', host, check=True), (1, 2, spare)))
             for host in ALL:
                 self.reinstall(host)
             on(OUTSIDE, 'systemctl stop bookstored-follow')
@@ -254,6 +254,7 @@ class Life(DomainTest):
             self.assertIn('open, paid', on(1, f'{AS_STAFF} order {order}'))
         lost = self.lost_checkouts()
         print(f'{len(self.checkouts())} checkouts, of which {len(lost)} are lost', flush=True)
-        self.assertEqual([], [one for one in lost if not cut - FOLLOWER_LAG_S < one['ended'] < cut + FOLLOWER_LAG_S])
+        self.assertEqual([], [round(one['ended'] - cut, 1) for one in lost if abs(one['ended'] - cut) >= FOLLOWER_LAG_S],
+                         'seconds from the cut to the answers of lost checkouts')
         follow_block(OUTSIDE, audit.replace('root@shop-1', 'admin@shop-1 sudo'))
         self.change_the_domain()
