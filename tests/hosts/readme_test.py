@@ -15,7 +15,7 @@ class Readme(unittest.TestCase):
     def test_the_installed_units_sell_and_start_at_boot(self):
         block, = re.findall(r'(?m)^    sudo cmake --install build\n((?:    .*\n)+)', (TOP / 'README.md').read_text())
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        guide.boot(folder / 'packages', 1)      # only for the libraries that they name
+        guide.boot(folder, 1)      # only for the libraries that they name
         self.addCleanup(run, HOSTS, 'down')
         installed = run('cmake', '--install', TOP / 'build' / 'release', env={**os.environ, 'DESTDIR': folder / 'root'})
         self.assertEqual(0, installed.returncode, installed.stderr)
