@@ -45,11 +45,11 @@ struct DeliveryCosts {
     double sum = 0; ///< in the currency's smallest unit
     /// Covers the rows that give a discount off the shop's own price. Multiply each value by that book's
     /// price to get the cost.
-    std::map<ItemId, double> of_own_price;
+    std::map<shop::ItemId, double> of_own_price;
     /// These count copies. `priced` includes `discounted`.
     std::uint64_t priced = 0, unpriced = 0, discounted = 0;
 
-    void add(const shop::BookRow& row, ItemId item);
+    void add(const shop::BookRow& row, shop::ItemId item);
 };
 
 struct ImportReport {
