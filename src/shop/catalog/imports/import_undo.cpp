@@ -79,6 +79,20 @@ std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark
     return copies;
 }
 
+/// An undo that was taken over from the order group has released these copies. No later undo may do so again.
+void forget_released_copies(Catalog& catalog, ItemId item, const ImportMark& mark) {
+    const KeptChanges* known = catalog.kept_changes.find(item);
+    const auto is_released = [&](const KeptChanges::Change& earlier) {
+        return earlier.copies && std::ranges::contains(mark.completes, earlier.entry);
+    };
+    if (known == nullptr || std::ranges::none_of(known->changes, is_released)) return;
+
+    KeptChanges kept = *known;
+    for (KeptChanges::Change& earlier : kept.changes)
+        if (is_released(earlier)) earlier.copies.reset();
+    catalog.kept_changes.put(std::move(kept));
+}
+
 /// The former values of those members that still have the imported ones.
 record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& book,
                                       const ImportedChange& made) {
@@ -209,6 +223,9 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     if (!entry.import) return;
     const ImportMark& mark = *entry.import;
     const bool undoes = mark.undoes != EntryNumber{};
+    if (!mark.completes.empty() && catalog.rules_level() >= 15)
+        for (const ItemId item : entry.items())
+            forget_released_copies(catalog, item, mark);
     if (undoes && mark.added && entry.book) {
         const bool is_none = mark.staying == 0 && catalog.rules_level() >= 12;
         catalog.withdrawn_books.put(

@@ -214,6 +214,21 @@ TEST_CASE_METHOD(Bookkeeper, "a catalogue's copies cite no invoice, and its undo
     has_moved(R"({"counted": 6000, "sent_back": -1000})");
 }
 
+TEST_CASE_METHOD(Bookkeeper, "an undone delivery leaves the stock only once, also after a restore",
+                 "[api][restore]") {
+    const auto copies = [&] { return shop.staff.repeating().get("/v1/books/1").number("/stock"); };
+    receive(1, 5, "{}").expect(200);
+    const std::int64_t before = copies(), note = book_note(3, 1000);
+    const std::int64_t counted = import("count", R"([{"id": 1, "stock": 10}])");
+    undo(note); // the count keeps its copies
+    shop.back_up([&] { undo(counted); });
+    shop.restore();
+    REQUIRE(copies() == before);
+
+    undo(import("count", R"([{"id": 1, "stock": 20}])"));
+    CHECK(copies() == before);
+}
+
 TEST_CASE_METHOD(Bookkeeper, "the stock movements explain each day's value", "[api][value]") {
     const std::int64_t note = book_note(10, 1000);
     sell(1, 4, 2000);
