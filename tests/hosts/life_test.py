@@ -254,7 +254,8 @@ class Life(DomainTest):
             self.assertIn('open, paid', on(1, f'{AS_STAFF} order {order}'))
         lost = self.lost_checkouts()
         print(f'{len(self.checkouts())} checkouts, of which {len(lost)} are lost', flush=True)
-        self.assertEqual([], [round(one['ended'] - cut, 1) for one in lost if abs(one['ended'] - cut) >= FOLLOWER_LAG_S],
+        offsets = [one['ended'] - cut for one in lost]
+        self.assertEqual([], [round(offset, 1) for offset in offsets if abs(offset) >= FOLLOWER_LAG_S],
                          'seconds from the cut to the answers of lost checkouts')
         follow_block(OUTSIDE, audit.replace('root@shop-1', 'admin@shop-1 sudo'))
         self.change_the_domain()
