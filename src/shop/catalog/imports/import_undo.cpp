@@ -60,26 +60,7 @@ void note_kept(Catalog& catalog, const ImportedChange& made, const record::Patch
     catalog.kept_changes.put(std::move(kept));
 }
 
-/// For the undoing of a book's last count: returns the copies of undone imports that only this count has
-/// kept. Names their entries in `mark`, whose former count may be one of them.
-std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark) {
-    const KeptChanges* known = catalog.kept_changes.find(item);
-    if (known == nullptr) return 0;
-    KeptChanges kept = *known;
-    std::int64_t copies = 0;
-    for (KeptChanges::Change& earlier : kept.changes) {
-        if (!earlier.copies || earlier.entry < mark.former_count) continue;
-        if (earlier.entry == mark.former_count && earlier.entry < catalog.counted(item).relied_on) break;
-        copies += std::clamp(*earlier.copies, -amount_max, amount_max);
-        earlier.copies.reset();
-        mark.completes.push_back(earlier.entry);
-        if (earlier.entry == mark.former_count) mark.former_count = earlier.former_count;
-    }
-    if (!mark.completes.empty()) catalog.kept_changes.put(std::move(kept));
-    return copies;
-}
-
-/// An undo that was taken over from the order group has released these copies. No later undo may do so again.
+/// Forgets the kept copies that the undo with this `mark` has released, so that no later undo releases them.
 void forget_released_copies(Catalog& catalog, ItemId item, const ImportMark& mark) {
     const KeptChanges* known = catalog.kept_changes.find(item);
     const auto is_released = [&](const KeptChanges::Change& earlier) {
@@ -91,6 +72,23 @@ void forget_released_copies(Catalog& catalog, ItemId item, const ImportMark& mar
     for (KeptChanges::Change& earlier : kept.changes)
         if (is_released(earlier)) earlier.copies.reset();
     catalog.kept_changes.put(std::move(kept));
+}
+
+/// For the undoing of a book's last count: returns the copies of undone imports that only this count has
+/// kept. Names their entries in `mark`, whose former count may be one of them.
+std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark) {
+    const KeptChanges* known = catalog.kept_changes.find(item);
+    if (known == nullptr) return 0;
+    std::int64_t copies = 0;
+    for (const KeptChanges::Change& earlier : known->changes) {
+        if (!earlier.copies || earlier.entry < mark.former_count) continue;
+        if (earlier.entry == mark.former_count && earlier.entry < catalog.counted(item).relied_on) break;
+        copies += std::clamp(*earlier.copies, -amount_max, amount_max);
+        mark.completes.push_back(earlier.entry);
+        if (earlier.entry == mark.former_count) mark.former_count = earlier.former_count;
+    }
+    forget_released_copies(catalog, item, mark);
+    return copies;
 }
 
 /// The former values of those members that still have the imported ones.
@@ -223,6 +221,7 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     if (!entry.import) return;
     const ImportMark& mark = *entry.import;
     const bool undoes = mark.undoes != EntryNumber{};
+    // This catalog may have taken the undo over from the order group, without deciding it.
     if (!mark.completes.empty() && catalog.rules_level() >= 15)
         for (const ItemId item : entry.items())
             forget_released_copies(catalog, item, mark);
