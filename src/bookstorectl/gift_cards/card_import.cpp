@@ -59,10 +59,10 @@ awaitable<void> send_cards(Context& context, std::vector<CardOutcome>& cards,
     }
 }
 
-/// Throws if `added` more cards would exceed the shop's limit. The preview cannot check this, because it sees
-/// one batch at a time. Cards are numbered from 1 without gaps, so one query is enough.
-/// Returns the sum of all balances in the shop.
-awaitable<std::int64_t> require_room(Context& context, std::size_t added) {
+/// Returns the sum of all balances in the shop. Throws if `added` more cards would exceed the shop's limit:
+/// the preview cannot check that, because it sees one batch at a time. Cards are numbered from 1 without
+/// gaps.
+awaitable<std::int64_t> fetch_sum_and_check_room(Context& context, std::size_t added) {
     const http::Response response = co_await fetch(
         context.shop, "/v1/gift-cards?after=" + std::to_string(shop::GiftCard::count_max - added));
     const auto page = parse<roles::CardPage>(response);
@@ -186,7 +186,8 @@ awaitable<int> import_cards(Context& context, std::string file) {
     co_await send_cards(context, cards, [](const CardOutcome& card) { return !card.row.code.empty(); }, true);
     const auto added = std::ranges::count_if(
         cards, [](const CardOutcome& card) { return card.is(shop::import_result::added); });
-    const std::int64_t held_before = co_await require_room(context, static_cast<std::size_t>(added));
+    const std::int64_t held_before =
+        co_await fetch_sum_and_check_room(context, static_cast<std::size_t>(added));
 
     const bool is_stopped =
         !context.options.has("update") && std::ranges::any_of(cards, &CardOutcome::conflicts);
