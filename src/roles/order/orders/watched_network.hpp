@@ -28,7 +28,9 @@ public:
         node.transport.on_message(connected_method,
                                   [this](const std::string& name) { outages_.erase(name); });
         node.transport.on_state([this](const net::Endpoint& peer, bool has_returned) {
-            if (!has_returned || std::ranges::count(replicas(), peer) == 0) return;
+            const bool is_other_replica =
+                peer != node_.config.self() && std::ranges::contains(replicas(), peer);
+            if (!has_returned || !is_other_replica) return;
             for (auto& entry : outages_)
                 entry.second.pause = first_pause;
         });
