@@ -33,6 +33,7 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
     }
     FoundEntries found;
     auto& entries = found.entries;
+    entries.reserve(rows.size()); // an Entry is large, and slow to move
     std::size_t bytes = 0;
     for (const base::Row& row : rows) {
         if (bytes >= shop::JournalPage::bytes_max && entries.size() >= 2) break;
