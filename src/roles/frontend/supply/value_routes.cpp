@@ -89,6 +89,9 @@ struct StockRequest : ValueRequest {
         std::string sort = "item";
         given.choice("sort", sort, {"item", "value"});
         ranked = sort == "value";
+        std::string total = "all";
+        given.choice("total", total, {"all", "page"});
+        with_total = total == "all";
         read_page(given, base::limits::page_books_default);
     }
 };
@@ -167,6 +170,11 @@ Handling answer_values(const RouteContext& context, base::TimePoint deadline, Va
     for (bool has_more = true; has_more; report.rows.clear()) {
         const ReadValues& next = wanted;
         CO_TRY(page, co_await ask_ledger(context, method::read_values, next, deadline));
+        if (!wanted.with_total) {
+            page.total = {};
+            for (const ValueRow& row : page.rows)
+                page.total.add(row.figures);
+        }
         if (std::max(std::abs(page.total.value), std::abs(page.total.sales)) == value_max)
             co_return report_too_large();
         has_more = page.has_more && !page.rows.empty();

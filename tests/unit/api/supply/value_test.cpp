@@ -249,6 +249,18 @@ TEST_CASE_METHOD(Owner, "the reports have filters, groups, pages and CSV", "[api
                Catch::Contains("\r\n2026-01-31,1,10.70,6.00,4.70,0,EUR\r\n"));
 }
 
+TEST_CASE_METHOD(Owner, "the totals of the stock's pages add up to the whole total", "[api][value]") {
+    receive(1, 3, R"({"purchase_price": 500})").expect(200);
+    supply(2, R"({"purchase_price": 600})").expect(200);
+    const Answer first =
+        stock("limit=1&total=page").expect(200, R"({"total": {"copies": 3, "value": 1500}})");
+    const Answer rest = stock("total=page&after=" + first.text("/next")), whole = stock("limit=1");
+    CHECK(rest.number("/total/value") > 0);
+    for (const char* figure : {"/total/copies", "/total/value", "/total/copies_without_value"})
+        CHECK(first.number(figure) + rest.number(figure) == whole.number(figure));
+    stock("total=none").expect(400);
+}
+
 TEST_CASE_METHOD(Owner, "the margins' CSV has each of more books than one read returns", "[api][value]") {
     constexpr int first = 100, books = 20'100;
     for (int batch = first; batch < first + books; batch += 100) {
