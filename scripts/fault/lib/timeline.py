@@ -19,7 +19,7 @@ WIDTH_MIN, SECOND, LETTER = 1000, 28, 7.3
 LABEL_ROWS, TEXT_LINES_MAX = 5, 22
 LEAST_MS, DECADES = 0.1, 5
 
-OUTCOMES = {'read': 'read', 'write': 'change', 'refused': 'refused: no effect',
+OUTCOMES = {'read': 'read', 'write': 'buy or change', 'refused': 'refused: no effect',
             'unknown': 'no answer, or outcome unknown'}
 STYLE = """
 svg { --paper: #fdfcf9; --ink: #1d2430; --grid: #e6e3da; --read: #8a94a3; --write: #2f6fb0; --refused: #d98a1f;
