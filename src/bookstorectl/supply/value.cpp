@@ -58,13 +58,6 @@ std::string show_report(const roles::MarginReport& report, const Style& style) {
            table.text(style) + without_value_note(report.total.copies_without_value);
 }
 
-/// The stock report is asked for each page's own total, because the whole total reads all books each time.
-void add_earlier_total(roles::StockReport& page, const roles::StockReport& earlier) {
-    page.total.copies += earlier.total.copies;
-    page.total.value += earlier.total.value;
-    page.total.copies_without_value += earlier.total.copies_without_value;
-}
-
 /// `target` ends with the "?" or a "&" of its query.
 template <typename Report>
 awaitable<int> print_value_report(Context& context, std::string target) {
@@ -79,15 +72,16 @@ awaitable<int> print_value_report(Context& context, std::string target) {
         co_return 0;
     }
     target += "limit=" + std::to_string(roles::ReadValues::shown_rows_max);
-    constexpr bool is_stock = std::is_same_v<Report, roles::StockReport>;
-    if (is_stock) target += "&total=page";
+    // The first page has the whole total. Asking for it again would read all books for every page.
+    const std::string later_pages =
+        std::is_same_v<Report, roles::StockReport> ? "&total=page&after=" : "&after=";
     Report all;
     do {
-        const std::string after = all.next ? "&after=" + http::percent_encode(*all.next) : "";
+        const std::string after = all.next ? later_pages + http::percent_encode(*all.next) : "";
         const http::Response response = co_await fetch(context.shop, target + after);
         auto page = parse<Report>(response);
         if (page.next && page.next == all.next) fail_shape("the pages do not advance");
-        if constexpr (is_stock) add_earlier_total(page, all);
+        if (all.next) page.total = all.total;
         std::ranges::move(page.rows, std::back_inserter(all.rows));
         page.rows = std::move(all.rows);
         all = std::move(page);
