@@ -61,7 +61,7 @@ awaitable<void> send_cards(Context& context, std::vector<CardOutcome>& cards,
 
 /// Returns the sum of all balances in the shop. Throws if `added` more cards would exceed the shop's limit:
 /// the preview cannot check that, because it sees one batch at a time. Cards are numbered from 1 without
-/// gaps.
+/// gaps, so a card above `count_max - added` means that there is no room.
 awaitable<std::int64_t> fetch_sum_and_check_room(Context& context, std::size_t added) {
     const http::Response response = co_await fetch(
         context.shop, "/v1/gift-cards?after=" + std::to_string(shop::GiftCard::count_max - added));
