@@ -78,9 +78,12 @@ Json Story::send(std::string_view method, const std::string& target, const std::
     const Answer answer = shop_.staff.repeating().new_key().send(method, target, body);
     if (answer.status() != 409 || !answer.text("/detail").contains("confirm=incomplete-invoice"))
         return accepted(answer);
-    // A customer who collects has given no address.
-    return accepted(
+    // Only a customer who collects has given no address.
+    Json done = accepted(
         shop_.staff.repeating().new_key().send(method, target + "?confirm=incomplete-invoice", body));
+    if (const Json* delivery = done.as_object().if_contains("delivery"); delivery && *delivery == "post")
+        throw Disagreement(target + " calls an invoice incomplete, although the customer has an address");
+    return done;
 }
 
 Json Story::send_price(std::size_t title, std::int64_t price, std::string target, const std::string& body) {

@@ -1,6 +1,8 @@
 #include <bookstore/bookstorectl/offline/backup.hpp>
 #include <bookstore/bookstorectl/offline/restore.hpp>
 
+#include <atomic>
+
 #include <catch2/catch.hpp>
 
 #include <bookstore/bookstorectl/offline/backup_file.hpp>
@@ -13,11 +15,22 @@
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "unit/storage/faulty_disk.hpp"
 #include "unit/storage/files_fixture.hpp"
+
+namespace {
+std::atomic<int> data_syncs = 0;
+} // namespace
+
+/// Replaces the C library's function, to count the syncs that do not pass through SQLite.
+extern "C" int fdatasync(int fd) {
+    ++data_syncs;
+    return static_cast<int>(::syscall(SYS_fdatasync, fd));
+}
 
 namespace bookstore::offline::backup_test {
 namespace {
@@ -329,7 +342,7 @@ TEST_CASE("each group is restored as one replica; without a journal, later order
     CHECK(recovery.replica().last_index == 30);
 }
 
-TEST_CASE("a restore syncs the orders that it adds in steps", "[offline][restore]") {
+TEST_CASE("a restore syncs the catalog and the orders that it adds in steps", "[offline][restore]") {
     const TemporaryFolder folder;
     const auto syncs_with = [&](int sales) {
         SavedShop shop;
@@ -339,11 +352,16 @@ TEST_CASE("a restore syncs the orders that it adds in steps", "[offline][restore
         shop.catalog.apply(shop::ConfirmSales{{{shop::OrderNumber{1}, shop.catalog.last_order()}}});
         const auto file = folder.path() / std::to_string(sales);
         shop.write(file);
+        const int before = data_syncs;
+        restore_backup(file, file.string() + "-catalog", {"catalog", 0, 1});
+        const int of_catalog = data_syncs - before;
         const storage::test::FaultyDisk disk;
         restore_backup(file, file.string() + "-restored", {"order", 0, 1});
-        return disk.syncs();
+        return std::pair(of_catalog, disk.syncs());
     };
-    CHECK(syncs_with(16'000) >= syncs_with(0) + 3);
+    const auto large = syncs_with(16'000), small = syncs_with(0);
+    CHECK(large.first >= small.first + 2);
+    CHECK(large.second >= small.second + 3);
 }
 
 TEST_CASE("restore refuses directories in use or with content, and damaged backups", "[offline][restore]") {

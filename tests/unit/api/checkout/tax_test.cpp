@@ -360,7 +360,8 @@ TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state is o
         const std::int64_t owed =
             before.number("/refunded") - (refunds_first ? 0 : before.number("/balance"));
         // Each correction rounds the tax.
-        CHECK(std::abs(correct(states[n % 3]).expect(200).number("/balance") + owed) <= 1);
+        const Answer after = correct(states[n % 3]).expect(200, R"({"flags": ["refund_due"]})");
+        CHECK(std::abs(after.number("/balance") + owed) <= 1);
     }
 }
 
