@@ -59,7 +59,8 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'rows': 'all=take', 'cost': 900, 'class': 'books', 'country': 'DE', 'state': 'SH',
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true',
             'card': 1, 'closing': 1, 'last4': 'CODE', 'code': '', 'Bookstore-Till': 'side', 'until': 9_999, 'counts': 'true',
-            'supplier': 'Quay', 'confirm': 'open-order', 'test': 'true', 'at': '2026-01-31', 'unsold_since': '2026-01-31'}
+            'supplier': 'Quay', 'confirm': 'open-order', 'test': 'true', 'at': '2026-01-31', 'unsold_since': '2026-01-31',
+            'total': 'page'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
                  'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'undoStep', 'confirmAgain',
