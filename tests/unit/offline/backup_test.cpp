@@ -347,8 +347,9 @@ TEST_CASE("a restore syncs the catalog and the orders that it adds in steps", "[
     const auto syncs_with = [&](int sales) {
         SavedShop shop;
         shop.catalog.apply(shop::Update{item, sales, std::nullopt});
+        const std::string long_key(200, 'k'); // so that the catalog outgrows SQLite's cache
         for (int i = 0; i < sales; ++i)
-            shop.catalog.apply(shop::Sell{"key-" + std::to_string(i), {{item, 1}}, base::WallTime{7}});
+            shop.catalog.apply(shop::Sell{long_key + std::to_string(i), {{item, 1}}, base::WallTime{7}});
         shop.catalog.apply(shop::ConfirmSales{{{shop::OrderNumber{1}, shop.catalog.last_order()}}});
         const auto file = folder.path() / std::to_string(sales);
         shop.write(file);
