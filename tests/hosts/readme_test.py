@@ -20,9 +20,10 @@ class Readme(unittest.TestCase):
         installed = run('cmake', '--install', TOP / 'build' / 'release', env={**os.environ, 'DESTDIR': folder / 'root'})
         self.assertEqual(0, installed.returncode, installed.stderr)
         shutil.copytree(TOP / 'etc', folder / 'root' / 'root' / 'etc')
-        # The README builds on the host itself, which therefore has the compiler's libstdc++.
-        library = re.search(r'libstdc\+\+\S* => (\S+)', run('ldd', TOP / 'build' / 'release' / 'bookstored').stdout)[1]
-        shutil.copy(library, folder / 'root' / 'usr' / 'local' / 'lib')
+        # The README builds on the host itself, which therefore has the compiler's libraries.
+        needed = run('ldd', TOP / 'build' / 'release' / 'bookstored').stdout
+        for library in re.findall(r'lib(?:stdc\+\+|gcc_s)\S* => (\S+)', needed):
+            shutil.copy(library, folder / 'root' / 'usr' / 'local' / 'lib')
         run(HOSTS, 'copy', shutil.make_archive(folder / 'files', 'tar', folder / 'root'), 1, '/root/files.tar')
         on(1, 'tar -xf files.tar -C / --keep-directory-symlink --no-overwrite-dir && ldconfig')
 
