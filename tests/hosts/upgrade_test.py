@@ -18,12 +18,10 @@ BUY = 'bookstorectl --output=json buy 1 --key=before-the-upgrade'
 
 
 def packages_of(commit, folder):
-    """In `folder`. The release brings no libstdc++, so it needs Debian's compiler and libraries."""
-    debian = ('env', 'CXX=/usr/bin/g++', f'LD_LIBRARY_PATH=/usr/lib/{os.uname().machine}-linux-gnu')
+    """Writes the packages of `commit` to `folder`, and returns them."""
     with tempfile.TemporaryDirectory() as checkout:
         for command in (('git', 'clone', '-q', TOP, checkout), ('git', '-C', checkout, 'checkout', '-q', commit),
-                        (TOP / 'scripts/setup', '--quiet', '--only-build', 'g++'),
-                        (*debian, f'{checkout}/scripts/package', folder)):
+                        (f'{checkout}/scripts/package', folder)):
             done = run(*command, timeout=7200)
             assert done.returncode == 0, done.stdout + done.stderr
     return sorted(Path(folder).glob('*.deb'))
