@@ -503,6 +503,7 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
         if (state.paid_in_full_by == state.payments.size()) state.paid_in_full_by = 0;
         if (state.paid_in_full_by == 0) state.is_corrected_after_payment = false;
         state.payments.pop_back();
+        state.has_undone_payment = true;
         state.staff_money[method] -= *entry.total;
     } else if (entry.type == refund_undone) {
         require(state.staff_refunds.erase(entry.refund_id.text()) == 1 &&

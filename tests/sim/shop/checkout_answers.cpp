@@ -254,6 +254,15 @@ private:
                });
     }
 
+    /// Money beyond the balance may replace lost money for returned copies, so the shop asks what it is for.
+    bool is_unclear_payment(const Ledger::OrderState& state) const {
+        if (sent_.kind != Exchange::Kind::pay || !sent_.body.contains("amount")) return false;
+        const bool has_lost_money = state.has_undone_payment || !state.dispute.empty() || state.is_repriced;
+        const bool has_returns =
+            std::ranges::any_of(state.returned, [](const auto& item) { return item.second > 0; });
+        return has_lost_money && has_returns && sent_.body.at("amount").as_int64() > state.balance();
+    }
+
     bool allows_adjustment(const Ledger::Order& order, const Ledger::OrderState& state) const {
         if (sent_.body.contains("write_off") && state.by_totals && state.balance() < 0)
             return state.unexplained == 0 && state.unsent == 0; // the shop keeps the surplus
@@ -322,6 +331,9 @@ private:
         if (sent_.kind == correct_customer)
             return sent_.status == 409 || (sent_.status == 200 && shows_order(order, *state));
         if (sent_.kind == undo_refund && sent_.status == 404) return !state->refunds.contains(sent_.refund);
+        if (sent_.status == 409 &&
+            member_is(sent_.answer, "type", json::string("urn:bookstored:unclear-payment")))
+            return is_unclear_payment(*state);
         if (sent_.status == 409) return !allows_change(order, *state);
         if (sent_.kind == invoice)
             return sent_.status == 201 &&

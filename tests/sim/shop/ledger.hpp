@@ -74,7 +74,7 @@ struct Ledger {
 
         bool by_totals = false, by_purposes = false; ///< the rules of feature levels 11 and 12
         bool has_older_charges = false;              ///< from an earlier write-off, or restored by an undoing
-        bool has_failed_refund = false, is_repriced = false;
+        bool has_failed_refund = false, has_undone_payment = false, is_repriced = false;
         const shop::Entry* first_correction = nullptr; ///< of the tax, since money last changed
         std::int64_t waived_tax = 0;                   ///< at most: by corrections while nothing was charged
         const shop::Entry* last_write_off = nullptr;   ///< under the rules of feature level 12
