@@ -1,5 +1,6 @@
 """The drill of the manual's page, word for word, in a folder outside the checkout."""
 import re
+import runpy
 import subprocess
 import textwrap
 import unittest
@@ -61,6 +62,15 @@ class OwnDrill(unittest.TestCase):
         said, picture = self.random('--seconds=3', '--no-invalidation', status=1)
         self.assertRegex(said, r'(?s)violation.*random: BROKEN')
         self.assertGreater(len(picture.findall('.//*[@class="ring"]')), 1)
+
+    def test_the_labels_of_faults_stay_apart_at_the_right_edge(self) -> None:
+        timeline = runpy.run_path(str(TOP / 'scripts/fault/lib/timeline.py'))
+        picture = timeline['Picture'](0, 30)
+        seconds = (0, 1, 15, *range(24, 30))
+        picture.draw_faults([timeline['Span'](second, 30, 'catalog-1 was split off') for second in seconds], 0)
+        labels = ElementTree.fromstring(picture.document()).findall('{*}text')[1:]
+        rows = sorted({int(label.get('y')) for label in labels})
+        self.assertEqual([0, 1, 0, 0, 1, 2, 3, 4, 5], [rows.index(int(label.get('y'))) for label in labels])
 
 
 if __name__ == '__main__':

@@ -16,7 +16,7 @@ from typing import Any
 # In pixels.
 LEFT, RIGHT, LINE, PLOT_HEIGHT = 130, 30, 18, 340
 WIDTH_MIN, SECOND, LETTER = 1000, 28, 7.3
-LABEL_ROWS, TEXT_LINES_MAX = 5, 22
+TEXT_LINES_MAX = 22
 LEAST_MS, DECADES = 0.1, 5
 
 OUTCOMES = {'read': 'read', 'write': 'buy or change', 'refused': 'refused: no effect',
@@ -123,15 +123,27 @@ class Picture:
     def ring(self, x: float, y: float) -> None:
         self.parts.append(f'<circle cx="{x:.0f}" cy="{y:.0f}" r="7" class="ring"/>')
 
+    def place_labels(self, faults: list[Span]) -> list[tuple[float, int]]:
+        """Returns the x and the row of each label: the first row in which it covers no earlier label."""
+        row_ends: dict[int, float] = {}
+        places = []
+        for fault in faults:
+            width = LETTER * (len(fault.label) + 1)
+            x = min(self.x(fault.began) + 2, LEFT + self.length + RIGHT - width)
+            row = next((row for row, end in row_ends.items() if end <= x), len(row_ends))
+            row_ends[row] = x + width
+            places.append((x, row))
+        return places
+
     def draw_faults(self, faults: list[Span], shaded_below: float) -> None:
         self.y += LINE
         self.text(LEFT - 10, self.y + 13, 'faults', 'end')
-        for number, fault in enumerate(faults):
-            offset = number % LABEL_ROWS * LINE
-            self.box(fault, self.y + offset, LABEL_ROWS * LINE - offset + shaded_below, 'fault')
-            last_x = LEFT + self.length + RIGHT - LETTER * len(fault.label)
-            self.text(min(self.x(fault.began) + 2, last_x), self.y + offset + 13, fault.label)
-        self.y += LABEL_ROWS * LINE
+        places = self.place_labels(faults)
+        rows = 1 + max((row for _, row in places), default=0)
+        for fault, (x, row) in zip(faults, places):
+            self.box(fault, self.y + row * LINE, (rows - row) * LINE + shaded_below, 'fault')
+            self.text(x, self.y + row * LINE + 13, fault.label)
+        self.y += rows * LINE
 
     def draw_leaders(self, group: str, spans: list[Span]) -> None:
         self.y += 6
