@@ -257,7 +257,7 @@ private:
     /// Money beyond the balance may replace lost money for returned copies, so the shop asks what it is for.
     bool is_unclear_payment(const Ledger::OrderState& state) const {
         if (sent_.kind != Exchange::Kind::pay || !sent_.body.contains("amount")) return false;
-        const bool has_lost_money = state.has_undone_payment || !state.dispute.empty() || state.is_repriced;
+        const bool has_lost_money = state.has_undone_payment || state.charged_back > 0 || state.is_repriced;
         const bool has_returns =
             std::ranges::any_of(state.returned, [](const auto& item) { return item.second > 0; });
         return has_lost_money && has_returns && sent_.body.at("amount").as_int64() > state.balance();
