@@ -9,7 +9,9 @@ import time
 import unittest
 import urllib.parse
 import uuid
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from support import http, schemas
 from support.open_library import OpenLibrary
@@ -310,8 +312,10 @@ class OpenApi(unittest.TestCase):
         if isinstance(body, str):
             headers.setdefault('Content-Type', 'application/json')
         body = BODIES.get(name) if body is None else body
-        answer = http.request(self.shop[role, 0].address, operation.method.upper(), target, body() if callable(body) else body, headers,
-                              repeat=self.has_majority)
+        server = self.shop[role, 0]
+        send = partial(http.request, server.address, operation.method.upper(), target, body() if callable(body) else body, headers,
+                       repeat=self.has_majority)
+        answer = self.as_leader(server, send) if name == 'handOverLeadership' and self.has_majority else send()
         self.check(operation, answer)
         self.seen.add((name, answer.status))
         return answer
@@ -383,7 +387,6 @@ class OpenApi(unittest.TestCase):
                 for role in operation.roles if operation.name not in ('signIn', 'previewSignIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
                         self.try_operation(operation, role)
-            self.let_the_first_replicas_lead()
             for name, status, arguments in REFUSALS:
                 for role in OPERATIONS[name].roles:
                     response = OPERATIONS[name].document['responses'].get(str(status))
@@ -397,15 +400,18 @@ class OpenApi(unittest.TestCase):
         documented = {(o.name, int(status)) for o in OPERATIONS.values() for status in o.document['responses']}
         self.assertEqual(UNTRIED, documented - self.seen)
 
-    def let_the_first_replicas_lead(self) -> None:
-        """Only a leader answers handOverLeadership."""
-        for first in (self.shop['catalog', 0], self.shop['order', 0]):
-            subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', first.name], check=True)
+    def as_leader(self, replica, send: Callable[[], http.Answer]) -> http.Answer:
+        """The answer that `replica` gives while it leads. A busy machine can move the leadership at any time."""
+        def attempt() -> http.Answer | None:
+            answer = send()
+            if answer.status != 503:
+                return answer
+            subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', replica.name], check=True)
+            return None
+        return wait_until(attempt, what=f'an answer of {replica.name} as the leader')
 
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
-        if operation.name == 'handOverLeadership':
-            self.let_the_first_replicas_lead()
         answer = self.ask(operation.name, role)
         self.assertTrue(answer.status < 300 or answer.status in refused, answer.body[:300])
         is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage')
