@@ -201,13 +201,13 @@ awaitable<void> Client::buy() {
         }
     }
     for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
-        const bool answered = co_await attempt_purchase(key, lines);
-        if (answered) co_return co_await read_books_back();
+        const bool finished = co_await attempt_purchase(key, lines);
+        if (finished) co_return co_await read_books_back();
         co_await pause(retry_pause);
     }
 }
 
-/// Returns whether the outcome is known.
+/// Returns false if the customer wants to try again.
 awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     const auto [place, is_new] = context_.seen.keys.try_emplace(key);
     Observations::Key& known = place->second;
@@ -243,7 +243,9 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     if (must_be_refused && accepted && !context_.seen.may_forget() && !context_.seen.short_keys)
         context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
-    co_return answered && response->status != 503;
+
+    // Some customers leave after `not-done`. A repetition would explain a sale that this answer has denied.
+    co_return answered && (response->status != 503 || one_in(context_.random, 2));
 }
 
 verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::Buy& buy,
