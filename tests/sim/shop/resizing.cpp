@@ -97,13 +97,21 @@ void Simulation::hand_out_file(Host& host) {
     start(host);
     if (host.config().role != Role::frontend) return;
     client_context_->frontends.push_back(host.id());
-    // The catalog's next leader must wait for the lease of this new frontend, too.
-    later(sim::random_duration(random_, {base::milliseconds(300), base::milliseconds(1'500)}), [this, &host] {
-        const auto leader = leaders_.find(Role::catalog);
-        if (leader == leaders_.end() || one_in(3)) return;
-        split_off(*hosts_[host_ids_.at(leader->second)], host);
-        later(scenario_.config.timings.lease, [this] { network_.mend_all(); });
-    });
+    if (!one_in(3)) split_off_when_ready(host);
+}
+
+/// The catalog's next leader must wait for the lease of a new frontend, too.
+void Simulation::split_off_when_ready(Host& frontend) {
+    if (!frontend.running() || !frontend.process()->ready())
+        return later(base::milliseconds(50), [this, &frontend] { split_off_when_ready(frontend); });
+
+    later(sim::random_duration(random_, {base::milliseconds(100), base::milliseconds(700)}),
+          [this, &frontend] {
+              const auto leader = leaders_.find(Role::catalog);
+              if (leader == leaders_.end()) return;
+              split_off(*hosts_[host_ids_.at(leader->second)], frontend);
+              later(scenario_.config.timings.lease, [this] { network_.mend_all(); });
+          });
 }
 
 /// The file of one host retires a process that is to stay. finish_resizing() fails if a group follows it.

@@ -204,6 +204,7 @@ private:
     void schedule_edit();
     void edit_files();
     void hand_out_file(Host& host);
+    void split_off_when_ready(Host& frontend);
     void mistype_file();
     void finish_resizing();
     /// The rosters that `host` has heard of are those of `file`, and no change is in progress.
