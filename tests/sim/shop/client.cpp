@@ -233,6 +233,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
         buy.lines.push_back({shop::number(line.item), line.quantity, 0});
     const bool must_be_refused = known.bought && *known.bought != lines;
     known.requested.insert(lines);
+    ++known.may_have_sold;
     const auto call = now();
     const auto response = co_await request(server, std::move(sent));
     if (response) buy.outcome = outcome_of(*response, buy, lines);
@@ -244,8 +245,10 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
         context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
 
+    if (!answered || response->status != 503) co_return answered;
+    --known.may_have_sold;
     // Some customers leave after `not-done`. A repetition would explain a sale that this answer has denied.
-    co_return answered && (response->status != 503 || one_in(context_.random, 2));
+    co_return one_in(context_.random, 2);
 }
 
 verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::Buy& buy,
