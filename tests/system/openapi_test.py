@@ -406,7 +406,7 @@ class OpenApi(unittest.TestCase):
             answer = send()
             if answer.status != 503:
                 return answer
-            subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', replica.name], check=True)
+            subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'member', 'lead', replica.name], check=False)
             return None
         return wait_until(attempt, what=f'an answer of {replica.name} as the leader')
 

@@ -48,7 +48,8 @@ def may_repeat(method, target, headers):
     path = target.partition('?')[0]
     if method in ('GET', 'HEAD') and path != '/buy':
         return path != '/readyz'
-    return 'Idempotency-Key' in (headers or {}) or path.startswith(('/v1/quotes', '/v1/backup-')) or path.endswith('/customer')
+    is_idempotent = path.startswith(('/v1/quotes', '/v1/backup-', '/v1/members')) or path.endswith('/customer')
+    return is_idempotent or 'Idempotency-Key' in (headers or {})
 
 
 class Connection:
