@@ -233,7 +233,7 @@ std::optional<std::string> check_totals(const Observations& seen, const OrdersBy
         const auto has_key = [&wanted = key](const Exchange& sent) { return sent.key == wanted; };
         if (known == seen.keys.end() && std::ranges::any_of(seen.exchanges, has_key)) continue;
         if (known == seen.keys.end()) return "no client has used the key of an order, " + key;
-        if (known->second.may_have_sold == 0)
+        if (known->second.possible_sales == 0)
             return "the key " + key + " has an order, although each attempt got not-done";
         std::int64_t total = 0;
         for (const verify::BuyLine& line : order->lines)

@@ -233,7 +233,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
         buy.lines.push_back({shop::number(line.item), line.quantity, 0});
     const bool must_be_refused = known.bought && *known.bought != lines;
     known.requested.insert(lines);
-    ++known.may_have_sold;
+    ++known.possible_sales;
     const auto call = now();
     const auto response = co_await request(server, std::move(sent));
     if (response) buy.outcome = outcome_of(*response, buy, lines);
@@ -246,8 +246,8 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     record(call, answered, std::move(buy));
 
     if (!answered || response->status != 503) co_return answered;
-    --known.may_have_sold;
-    // Some customers leave after `not-done`. A repetition would explain a sale that this answer has denied.
+    --known.possible_sales;
+    // Half of the customers give up. A retry would make the order anyway, and so hide a wrong `not-done`.
     co_return one_in(context_.random, 2);
 }
 

@@ -36,6 +36,10 @@ void Simulation::inject(Fault fault) {
         return stop(random_host());
     case Fault::leader_failure:
         return fail_leader();
+    case Fault::order_outage:
+        for (const auto& host : hosts_)
+            if (host->config().role == Role::order) crash(*host, false);
+        return;
     case Fault::pause:
         return pause(random_host());
     case Fault::late_lease:

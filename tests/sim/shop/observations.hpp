@@ -154,8 +154,8 @@ struct Observations {
         std::optional<std::int64_t> expected_total; ///< of all attempts
         std::set<std::vector<shop::Line>> requested;
         std::optional<std::vector<shop::Line>> bought;
-        bool refused = false;       ///< for its total, or for an unlisted book
-        unsigned may_have_sold = 0; ///< attempts, except those that got `not-done`
+        bool refused = false;        ///< for its total, or for an unlisted book
+        unsigned possible_sales = 0; ///< attempts, except those that got `not-done`
     };
 
     /// What the clerks' answered requests must have left.

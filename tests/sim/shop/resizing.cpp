@@ -100,7 +100,8 @@ void Simulation::hand_out_file(Host& host) {
     if (!one_in(3)) split_off_when_ready(host);
 }
 
-/// The catalog's next leader must wait for the lease of a new frontend, too.
+/// Cuts the catalog's leader and the new `frontend` off from the others, once the frontend has a lease.
+/// The next leader must wait for that lease, too.
 void Simulation::split_off_when_ready(Host& frontend) {
     if (!frontend.running() || !frontend.process()->ready())
         return later(base::milliseconds(50), [this, &frontend] { split_off_when_ready(frontend); });

@@ -77,10 +77,10 @@ void set_repeated_registrations(Scenario& s) {
     s.every(Fault::late_lease) = s.config.timings.lease;
 }
 
-/// The only order server often dies during a purchase, and the clients wait for the frontend's answer.
-void set_order_outages(Scenario& s) {
-    s.orders = 1;
-    s.every(Fault::kill) = milliseconds(300);
+/// All order servers die during a purchase, so the frontend's retries fail after an attempt that may have
+/// sold. The clients wait long enough to see what the frontend then answers.
+void add_order_outages(Scenario& s) {
+    s.every(Fault::order_outage) = milliseconds(1'000);
     s.down_time = {milliseconds(200), milliseconds(1'500)};
     s.client_timeout = 2 * s.config.http.request_time;
 }
@@ -163,7 +163,7 @@ void set_resizing(Scenario& s, base::Random& random) {
     for (auto& sizes : resizing.sizes)
         sizes = {replicas(), replicas(), pick(random, {1u, 2u, 3u, 4u})};
     // A second frontend, whose lease outlasts an election in a calm shop. Random scenarios rarely have that.
-    if (s.config.timings.lease >= milliseconds(400) && s.catalogs >= 3 && one_in(random, 2)) {
+    if (s.config.timings.lease >= milliseconds(1'000) && s.catalogs >= 3 && one_in(random, 2)) {
         s.end_faults();
         s.config.timings.lease = milliseconds(3'000);
         s.drift_ppm = 0;
@@ -253,7 +253,7 @@ Scenario Scenario::draw(base::Random& random, bool with_payments, bool with_resi
     else if (!with_resizing && (with_payments ? one_in(random, 3) : !one_in(random, 3)))
         set_recovery(s, random);
     else if (!with_resizing && !with_payments && one_in(random, 2))
-        set_order_outages(s);
+        add_order_outages(s);
     s.attempts_max = pick(random, {1u, 3u, 6u});
     s.readers = pick(random, {0u, 1u, 1u, 2u});
     s.corrections_percent = pick(random, {3u, 8u, 16u});

@@ -21,6 +21,7 @@ enum class Fault : std::size_t {
     blackout,       ///< a power cut of all hosts at once
     stop,           ///< an orderly stop, as by SIGTERM
     leader_failure, ///< one of several faults of a leader
+    order_outage,   ///< all order servers are killed
     pause,
     late_lease, ///< a frontend hears the catalog's leader late, then not at all
     partition,
