@@ -276,9 +276,16 @@ private:
                                record::to_json(entry));
         // A shop that forgets keys may have made the change twice.
         if (!change.returned || seen_.may_forget_keys() || seen_.may_be_lost(change.last_call)) return;
-        if (!explains(prediction, change))
+        if (explains(prediction, change)) return;
+
+        // The journal lacks the key of a catalogue import, so a recovered catalog runs a retry anew.
+        // Then a later entry must explain the answer, or add_answer() must find books that do.
+        const bool is_catalogue = change.kind == SentChange::Kind::import && !change.body.contains("purpose");
+        if (!is_catalogue || !seen_.may_be_lost(change.call))
             throw sim::Failure("an answer differs from its entry: " + text_of_change(change) + ": " +
                                record::to_json(entry));
+        made_.erase(&change);
+        run_anew_.insert(&change);
     }
 
     void add_answer(const SentChange& change) {
@@ -293,6 +300,11 @@ private:
                 books, change, {.planned = change.answer.contains("planned"), .withdrawn = step.withdrawn});
             return explains(prediction, change) && same_books(prediction.books, books);
         };
+        const auto fits_after_recovery = [&](const Step& step) {
+            return step.number >= first_ && fits(step.books, step.number);
+        };
+        if (run_anew_.contains(&change) && std::ranges::none_of(steps_, fits_after_recovery))
+            throw sim::Failure("the recovered books do not explain " + text_of_change(change));
         answers_.push_back(
             {change.call, *change.returned, fits, [&change] { return text_of_change(change); }});
     }
@@ -338,6 +350,7 @@ private:
     std::vector<Step> steps_;
     std::map<std::uint64_t, std::vector<ImportedRow>> imports_;
     std::set<const SentChange*> made_;
+    std::set<const SentChange*> run_anew_; ///< imports whose retry came after a recovery
     std::vector<Claim> answers_;
 };
 
