@@ -73,7 +73,13 @@ class Audit(unittest.TestCase):
                 status, said = auditing.result()
             self.assertEqual((0, 'clean'), (status, said['result']), said)
             self.assertIn('read while the shop sells', said['summary'])
-            self.assertIn('replicas at version', audit(shop)[1]['summary'])
+
+            def reads_all_replicas() -> bool:
+                status, said = audit(shop)
+                self.assertEqual((0, 'clean'), (status, said['result']), said)
+                return 'replicas at version' in said['summary']
+            # The catalog goes on confirming the last sales for a moment, and audit counts that as selling.
+            wait_until(reads_all_replicas, what='an audit of the quiet shop')
 
     def test_a_replica_that_does_not_follow_is_never_clean_while_the_shop_sells(self) -> None:
         books = [{'id': i, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000} for i in range(1, 2_100)]
