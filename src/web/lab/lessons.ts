@@ -243,9 +243,14 @@ async function* cutLink(lab: Control): AsyncGenerator<Outcome, void> {
         if (!found && (leaderOf(moment)?.name ?? leader) !== leader) throw new Error('the catalog has another leader');
         return found;
     });
-    yield {message: await leaseMessage(([, from, , , , delay_ms]) => delay_ms < 0 && recording.name(from) === frontend), words: ['lease'],
+    const isDetouredGrant = ([, , to, , , , contents]: Message) => contents?.is === 'lease' && Boolean(contents.detour) && recording.name(to) === frontend;
+    const isLostRequest = ([, from, , , , delay_ms]: Message) => delay_ms < 0 && recording.name(from) === frontend;
+    // If the cut hits the answer to a request, the next request may already take the detour.
+    const lost = await leaseMessage(message => isLostRequest(message) || isDetouredGrant(message));
+    if (!isLostRequest(lost)) throw new Error('no request for a lease was lost');
+    yield {message: lost, words: ['lease'],
         text: `${frontend} asks the leader for a new lease, and the request is lost. To ${frontend}, ${leader} looks dead. But all others hear ${leader}, so no election will help.`};
-    const granted = await leaseMessage(([, , to, , , , contents]) => contents?.is === 'lease' && Boolean(contents.detour) && recording.name(to) === frontend);
+    const granted = await leaseMessage(isDetouredGrant);
     yield {message: granted, words: ['detour'],
         text: `${frontend} looks for a process that still reaches ${leader}, and finds ${recording.name(granted[1])}. ${milliseconds((granted[0] - cut_us) / 1000)} after the cut, it gets its lease on this detour.`};
     await lab.until(moment => named(moment, 'frontend')[0]!.ready);
